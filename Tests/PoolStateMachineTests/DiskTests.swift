@@ -200,6 +200,26 @@ struct DiskTests {
         }
     }
 
+    @Test(
+        "a disk of a SAN has one writer, whatever its path is",
+        arguments: [
+            (PoolScene.two, "/dev/sdc", false), (PoolScene.one, "/dev/disk/by-id/wwn-0x1", false), (PoolScene.two, "/dev/sdb", true),
+            (PoolScene.one, "/dev/sdc", true), (PoolScene.three, "/dev/sdc", true),
+        ])
+    func knowsOtherPaths(server: ServerID, path: String, isAllowed: Bool) throws {
+        var scene = try PoolScene(servers: 3)
+        scene.open(PoolScene.three, facts: Self.facts([:]))
+        scene.open(PoolScene.one, facts: Self.facts(["/dev/sdb": "naa.1", "/dev/sdc": "naa.2", "/dev/disk/by-id/wwn-0x1": "naa.1"]))
+        scene.open(PoolScene.two, facts: Self.facts(["/dev/sdb": "naa.2", "/dev/sdc": "naa.1"]))
+        let first = try Self.machine("first", "/dev/sdb", preferred: [PoolScene.one], in: &scene)
+        let second = try Self.machine("second", path, preferred: [server], in: &scene)
+        try scene.start(first)
+
+        let refusal = Self.message(scene.apply(.startMachine(second)))
+
+        #expect(isAllowed ? refusal.isEmpty : refusal.contains("virtual machine first uses"), "\(refusal)")
+    }
+
     @Test("a file in a repository is the same on the servers that see its identity, also if it is no volume")
     func followsRepository() throws {
         var pool = try StorageScene(servers: 3, seenBy: [PoolScene.one, PoolScene.two])

@@ -43,7 +43,7 @@ struct StorageDevicesTests {
                 "/dev/sda": "naa.600508b1001c", "/dev/nvme0n1": "eui.0025388b71b2", "/dev/mapper/san": "naa.600508b1001d",
                 "/dev/big-data/web": "lvm.\(Self.group)\(Self.volume) on naa.600508b1001d",
                 "/dev/vg0/web-1": "lvm.\(Self.group)\(Self.volume) on naa.600508b1001c",
-                "/dev/disk/by-id/wwn-0x600508b1001c": "wwn-0x600508b1001c",
+                "/dev/disk/by-id/wwn-0x600508b1001c": "naa.600508b1001c",
             ])
     }
 

@@ -216,3 +216,47 @@ joins() {
   start_agent "$1"
   until_true $PATIENCE "reachable $1"
 }
+
+# --- For migrations between the servers 1 and 2 ---
+
+other() { [ "$1" = 1 ] && echo 2 || echo 1; }
+# runs SERVER NAME: whether the machine has a domain there that is not paused, ended or suspended.
+runs() { in_dom0 "-$1" "case \$(state $2) in '' | *[pscd]*) exit 1 ;; esac"; }
+# one_at_most NAME FROM TO: checks that the machine never runs on both servers, until the file "moving" is deleted. It asks the target
+# first, because the source must have stopped before the target runs.
+one_at_most() {
+  while [ -e "$work/moving" ]; do
+    if runs "$3" "$1" && runs "$2" "$1"; then echo "it runs on xen$3 while it runs on xen$2" >> "$work/both"; fi
+  done 2>/dev/null
+}
+# moves NAME [OPTIONS]: migrates the machine to the other server, where its guest must continue. Runs the command in $arrived as soon as the
+# guest has arrived. The old domain may still exist then.
+moves() {
+  local name=$1 from to before after watcher status=0
+  shift
+  from=$(place "$name")
+  to=$(other "$from")
+  server=$from
+  before=$(counts_on "$name")
+  rm -f "$work/both"
+  touch "$work/moving"
+  one_at_most "$name" "$from" "$to" &
+  watcher=$!
+  pool vm migrate "$name" --to "xen$to" "$@" || status=$?
+  # Status 4 means that the client could not learn the result. The pool has it.
+  if [ $status = 4 ]; then rests "$name"; status=0; fi
+  rm "$work/moving"
+  wait $watcher || true
+  [ $status = 0 ]
+  [ ! -e "$work/both" ] || { cat "$work/both"; return 1; }
+  becomes "$name" Running
+  [ "$(place "$name")" = "$to" ]
+  server=$to
+  eval "${arrived:-}"
+  after=$(counts_on "$name")
+  # The first number on the new console must be larger than the last one on the old console. Otherwise the guest has booted again.
+  [ "$after" -gt "$before" ]
+  until_true $PATIENCE "[ \$(domains $name $from) = 0 ]"
+  [ "$(domains "$name" "$to")" = 1 ]
+  echo "from xen$from at $before to xen$to at $after"
+}

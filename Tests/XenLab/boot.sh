@@ -65,6 +65,13 @@ start() {
     [ -e "$own.spare" ] || truncate -s "${SPARE}M" "$own.spare"
     spare=(-drive "file=$own.spare,format=raw,if=none,id=spare,cache=unsafe" -device virtio-blk-pci,drive=spare,serial=spare)
   fi
+  local san=() unit
+  [ "$SAN" = 0 ] || san=(-device virtio-scsi-pci)
+  for unit in $(seq "$SAN"); do
+    [ -e "$RUN/san$unit.disk" ] || truncate -s 64M "$RUN/san$unit.disk"
+    san+=(-drive "file=$RUN/san$unit.disk,format=raw,if=none,id=san$unit,cache=writeback,file.locking=off"
+      -device "scsi-hd,drive=san$unit,scsi-id=$unit,wwn=0x500000000000770$unit,share-rw=on")
+  done
 
   local initrd=$IMAGE/dom0.cpio
   [ "$HVM" != 1 ] || initrd=$IMAGE/dom0-hvm.cpio
@@ -86,7 +93,7 @@ start() {
     -device "virtio-net-pci,netdev=lab,mac=52:54:00:77:01:$(printf %02x "$id"),romfile=,host_mtu=$MTU" \
     -drive "file=$own.disk,format=raw,if=none,id=own,cache=unsafe" -device virtio-blk-pci,drive=own,serial=own \
     -drive "file=$RUN/shared.disk,format=raw,if=none,id=shared,cache=writeback,file.locking=off" \
-    -device virtio-blk-pci,drive=shared,serial=shared,share-rw=on "${spare[@]}" \
+    -device virtio-blk-pci,drive=shared,serial=shared,share-rw=on "${spare[@]}" "${san[@]}" \
     -virtfs "local,path=$SHARE,mount_tag=host,security_model=none,multidevs=remap" \
     -virtfs "local,path=$IMAGE/,mount_tag=img,security_model=none,multidevs=remap,readonly=on" \
     </dev/null >"$own.qemu" 2>&1 &
@@ -158,7 +165,7 @@ case ${1:-} in
   up)
     [[ ${2:-} =~ ^[1-9]$ ]] || refuse "up needs the number of servers."
     for id in $(seq "$2"); do off KILL "$id"; rm -f "$RUN/$id.disk" "$RUN/$id.spare"; done
-    [ -n "$(servers)" ] || rm -f "$RUN/shared.disk"
+    [ -n "$(servers)" ] || rm -f "$RUN/shared.disk" "$RUN"/san?.disk
     for id in $(seq "$2"); do start "$id"; done
     for id in $(seq "$2"); do await "$id"; done
     ;;

@@ -194,7 +194,7 @@ touch "$into/etc/mtab"
 # insmod loads the modules in `order` at boot, because it is much faster than modprobe. modprobe loads the others when they are needed.
 at_boot=(xen-evtchn xen-privcmd xen-gntdev xenfs virtio_pci virtio_net virtio_blk 9p 9pnet_virtio crc32c_generic ext4
   bridge xen-netback xen-blkback loop)
-on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs)
+on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod)
 depmod -b "$root" "$release" 2>/dev/null
 with_dependencies() {
   local name

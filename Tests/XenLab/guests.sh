@@ -81,3 +81,13 @@ mount_nfs() {
   mkdir -p /nfs
   mount -i -t nfs4 -o "vers=4.2,addr=10.77.0.${1:-2},clientaddr=$own" "10.77.0.${1:-2}:/" /nfs
 }
+# find_san UNIT...: finds the disks of the SAN in this order. The first one becomes /dev/sda.
+find_san() {
+  local unit
+  modprobe scsi_mod scan=manual
+  modprobe -a sd_mod virtio_scsi
+  for unit in "$@"; do
+    echo "0 $unit 0" > /sys/class/scsi_host/host0/scan
+    until_true 30 "[ -d /sys/class/scsi_device/0:0:$unit:0/device/block ]"
+  done
+}

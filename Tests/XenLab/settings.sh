@@ -15,6 +15,7 @@ CPUS=${CPUS:-1}                # One emulated CPU is faster than two.
 HVM=${HVM:-0}                  # 1: include the device model and firmware for HVM.
 DISK=${DISK:-2048}             # MiB of a server's own disk, as a sparse file.
 SPARE=${SPARE:-0}              # MiB of one more disk, which is empty; 0 for none.
+SAN=${SAN:-0}                  # The number of SCSI disks that all servers share, at most 9.
 LIFE=${LIFE:-3600}             # Seconds after which an emulated server is stopped in any case.
 TIMEOUT=${TIMEOUT:-180}        # Seconds to wait for a server, or for a command in it.
 

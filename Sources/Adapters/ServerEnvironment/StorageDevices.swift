@@ -28,7 +28,8 @@ package struct StorageDevices {
         }
         // This name is the identity itself, so it stays when the kernel finds the disks in another order.
         for name in SystemFile.names(in: links, limit: Self.mostRead) where name.hasPrefix("wwn-") && !name.contains("-part") {
-            identities["/dev/disk/by-id/\(name)"] = name
+            // The kernel writes "naa." where udev writes "0x". All paths of one disk must have the same identity.
+            identities["/dev/disk/by-id/\(name)"] = name.hasPrefix("wwn-0x") ? "naa.\(name.dropFirst(6))" : String(name.dropFirst(4))
         }
         let paths = identities.keys.filter { path in roots.contains { StoragePath.isBelow(path, $0) } }.sorted()
         return paths.prefix(max(0, PoolLimits.storageRoots - roots.count)).map { path in

@@ -62,11 +62,13 @@ package struct DiskSituation: Hashable, Sendable {
     package func holder(on server: ServerID, _ facts: ServerFacts) -> DiskHolder? {
         holders.first { holder in
             let own = storage(of: holder.path, on: facts)
+            if case (.identified(let identity)?, .identified(let other)?) = (own, holder.storage) { return identity == other }
+            let isListFull = facts.storageRoots.count >= PoolLimits.storageRoots
+            if holder.hasOtherPath { return isListFull }
             guard holder.server != server, let own else { return true }
-            if case (.identified, .identified(let other)?) = (own, holder.storage) { return own == .identified(other) }
             guard own == .local, StoragePath.isBelow(holder.path, "/dev") else { return own != .local }
             if case .identified? = holder.storage { return true }
-            return facts.storageRoots.count >= PoolLimits.storageRoots
+            return isListFull
         }
     }
 }
@@ -107,9 +109,12 @@ package struct DiskHolder: Hashable, Sendable {
     package let isSuspended: Bool
     /// The storage that its server sees at the path.
     package let storage: DiskStorage?
+    /// Whether the machine has opened the disk under another path. Then only the identity shows that it is the same disk.
+    package let hasOtherPath: Bool
 
     package init(
-        path: String, machine: VirtualMachineName?, server: ServerID, name: ServerName, isSuspended: Bool, storage: DiskStorage? = nil
+        path: String, machine: VirtualMachineName?, server: ServerID, name: ServerName, isSuspended: Bool, storage: DiskStorage? = nil,
+        hasOtherPath: Bool = false
     ) {
         self.path = path
         self.machine = machine
@@ -117,6 +122,7 @@ package struct DiskHolder: Hashable, Sendable {
         self.name = name
         self.isSuspended = isSuspended
         self.storage = storage
+        self.hasOtherPath = hasOtherPath
     }
 
     /// The use of the disk, as a text that follows the path and "which".

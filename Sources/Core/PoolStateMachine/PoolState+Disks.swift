@@ -33,8 +33,8 @@ extension PoolState {
         }
         return DiskSituation(
             folders: folders(around: disks.map(\.path)), home: home.map { DiskHome(server: $0.id, name: $0.name, facts: $0.facts) },
-            holders: disks.flatMap { holders(of: $0, without: machine.id) }, neededRoots: neededRoots,
-            volumes: managed)
+            holders: disks.flatMap { holders(of: $0, without: machine.id) + holdersUnderOtherPaths(of: $0, without: machine.id) },
+            neededRoots: neededRoots, volumes: managed)
     }
 
     /// The repositories in folders that contain one of the paths, the innermost first.
@@ -72,6 +72,22 @@ extension PoolState {
             }
         }
         return found.keys.sorted().compactMap { found[$0] }
+    }
+
+    /// The other machines that have the same device open under another path. Servers find the disks of a SAN in different orders, and one
+    /// server has several names for each disk.
+    private func holdersUnderOtherPaths(of disk: MachineDisk, without machine: VirtualMachineID) -> [DiskHolder] {
+        guard StoragePath.isBelow(disk.path, "/dev") else { return [] }
+        let path = StoragePath.normalized(disk.path)
+        let devices = servers.values.flatMap { $0.facts?.storageRoots ?? [] }
+        let identities = Set(devices.filter { $0.path == path }.compactMap(\.identity))
+        let otherPaths = Set(devices.filter { $0.path != path && $0.identity.map(identities.contains) == true }.map(\.path))
+        return otherPaths.sorted().flatMap { holders(of: MachineDisk($0, disk.access), without: machine) }.compactMap { holder in
+            guard case .identified(let identity)? = holder.storage, identities.contains(identity) else { return nil }
+            return DiskHolder(
+                path: disk.path, machine: holder.machine, server: holder.server, name: holder.name, isSuspended: holder.isSuspended,
+                storage: holder.storage, hasOtherPath: true)
+        }
     }
 
     /// The new server of the machine's disks. Nil unless a change names exactly one preferred server, and another one than before.
