@@ -36,6 +36,22 @@ struct ConversionTests {
         #expect(text?.hasPrefix("The conversion of the disk image made no progress for 0 s.") == true)
     }
 
+    @Test("a conversion obeys the limit for its writes: at one byte a second, it does not advance")
+    func obeysLimit() async throws {
+        _ = try workshop.makeDisk()
+        let image = workshop.path(try workshop.convert(to: "qcow2"))
+        let member = try #require(try await tool.inspect(image, name: "upload").members.first)
+        var limits = ImageLimits()
+        limits.pause = .seconds(1)
+        let (impatient, draft) = (DiskImageTool(limits: limits), workshop.path("draft"))
+
+        let text = await refusal { () throws(VolumeError) in
+            try await impatient.convert(member, of: image, to: draft, bytesPerSecond: 1) { _ in }
+        }
+
+        #expect(text?.contains("made no progress") == true, "\(text ?? "converted")")
+    }
+
     @Test("a cancelled conversion leaves no draft")
     func cancels() async throws {
         _ = try workshop.makeDisk()

@@ -89,6 +89,17 @@ struct DownloadTests {
         #expect(content == nil)
     }
 
+    @Test("a download counts against the limit for the copies of its server")
+    func sharesLimit() async throws {
+        let server = try SmallWebServer(["/one.iso": Self.answer("1")])
+        let scene = try await Scene { ($0.allowsLocalDownloads, $0.copyBytesPerSecond) = (true, 1) }
+        let start = WorkWatch.now()
+
+        _ = await scene.perform(.download(scene.volume("iso/one.iso"), kind: .iso, url: server.address + "/one.iso", nil), attempt(5))
+
+        withExtendedLifetime(server) { #expect(scene.storage.pace.pause(before: 1, at: start) >= .seconds(1)) }
+    }
+
     @Test("a file with another digest gets no name")
     func refusesWrongDigest() async throws {
         let (result, content) = try await download("/debian.iso", digest: SHA256Digest(of: "other".utf8))

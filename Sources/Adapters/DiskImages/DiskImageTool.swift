@@ -32,9 +32,11 @@ package struct DiskImageTool: Sendable {
     ///
     /// - Parameters:
     ///   - draft: a file that does not exist yet, or a block device that reads as zeros. After a failure, the file is gone.
+    ///   - bytesPerSecond: the limit for writes to the draft. No disk reaches the default.
     ///   - progress: called at most once a second, with the finished part from 0 to 1,000.
     package func convert(
-        _ member: PackageMember, of path: String, to draft: String, progress: @escaping @Sendable (Int) -> Void
+        _ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64 = 1 << 40,
+        progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError) {
         try await threads.run { (stop) throws(VolumeError) in
             let file = ForeignBytes(try OpenImage(path, name: member.name), name: member.name)
@@ -49,7 +51,7 @@ package struct DiskImageTool: Sendable {
             if !isEmpty {
                 var progress = ConversionProgress(patience: limits.patience(forDiskOf: member.size.count), report: progress)
                 try sandbox.run(
-                    .convert(member, of: path, to: draft),
+                    .convert(member, of: path, to: draft, bytesPerSecond: bytesPerSecond),
                     check: { () throws(VolumeError) in
                         try stop.check()
                         try progress.check()

@@ -32,6 +32,9 @@ extension AgentConfiguration {
             return "`roles` may only contain `vm` and `utility`"
         }
         if let requestsPerSecond, !(1...1_000_000).contains(requestsPerSecond) { return "`requestsPerSecond` must be 1 to 1000000" }
+        if let rate = storageMebibytesPerSecond, !(1...1_000_000).contains(rate) {
+            return "`storageMebibytesPerSecond` must be 1 to 1000000"
+        }
         return peerFault ?? timingFault ?? storageFault
     }
 

@@ -31,6 +31,8 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var storageRoots: [String]?
     /// The long-term limit on requests of one account to the query port, per second, 1 to 1,000,000. If absent, it is 1,000.
     package var requestsPerSecond: Int?
+    /// The limit for copies, downloads and imports of disks, in MiB per second, 1 to 1,000,000. If absent, it is 256.
+    package var storageMebibytesPerSecond: Int?
     /// The generation of the pool. If absent, the pool was never started again on one server (`ovm pool recover`).
     package var generation: UInt64?
 

@@ -9,9 +9,11 @@ package protocol ImageWork: Sendable {
 
     /// Converts one disk image of a package to raw data.
     ///
-    /// - Parameter draft: a file that does not exist yet, or a block device that reads as zeros.
+    /// - Parameters:
+    ///   - draft: a file that does not exist yet, or a block device that reads as zeros.
+    ///   - bytesPerSecond: the limit for writes to the draft.
     func convert(
-        _ member: PackageMember, of path: String, to draft: String, progress: @escaping @Sendable (Int) -> Void
+        _ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64, progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError)
 
     /// Makes a CD image in a file that does not exist yet.

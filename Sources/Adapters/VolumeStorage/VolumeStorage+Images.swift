@@ -12,7 +12,8 @@ extension VolumeStorage {
                 return (path, try work.engine.draftPath(work.file, as: work.attempt, bytes: member.size.bytes))
             }
             try await whileSpaceLasts(work.engine) { () throws(VolumeError) in
-                try await self.images.convert(member, of: path, to: draft, progress: work.progress)
+                try await self.images.convert(
+                    member, of: path, to: draft, bytesPerSecond: self.settings.copyBytesPerSecond, progress: work.progress)
             }
             return nil
         }

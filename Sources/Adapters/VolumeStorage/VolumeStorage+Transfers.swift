@@ -76,7 +76,7 @@ extension VolumeStorage {
             let (file, found) = try await threads.run { (stop) throws(StorageStop) in
                 let draft = try engine.makeDraft(work.file, as: work.attempt, bytes: 0, sharing: nil)
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try engine.requireSpace(for: 0) }
-                return (draft.file, try FileDownload(url: url, settings: settings, watch: watch).run(into: draft.file))
+                return (draft.file, try FileDownload(url: url, settings: settings, pace: self.pace, watch: watch).run(into: draft.file))
             }
             return try await complete(work, file, kind, found, expected: digest)
         } catch {

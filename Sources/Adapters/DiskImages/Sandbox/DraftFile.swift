@@ -31,9 +31,11 @@ final class DraftFile {
     }
 
     /// Lets the disk write what the program has written so far. Otherwise Linux would collect gigabytes, and then write them at once while
-    /// the machines wait.
+    /// the machines wait. Nobody needs the written pages soon, so they do not push out those of others.
     func beginWriting() {
-        if descriptor >= 0 { _ = ovm_begin_write(descriptor, 0, 0) }
+        guard descriptor >= 0 else { return }
+        _ = ovm_begin_write(descriptor, 0, 0)
+        _ = posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
     }
 
     /// The file is complete.

@@ -12,11 +12,13 @@ extension Sandbox.Job {
     }
 
     /// `qemu-img convert` for one image of a package. The draft has its size already, and reads as zeros.
-    static func convert(_ member: PackageMember, of path: String, to draft: String) -> Sandbox.Job {
+    static func convert(_ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64) -> Sandbox.Job {
         Sandbox.Job(
             program: qemuImage, package: "qemu-utils",
-            arguments: ["convert", "-p", "-n", "--target-is-zero", "-O", "raw", address(of: member, in: path), Sandbox.draft], source: path,
-            draft: draft)
+            arguments: [
+                "convert", "-p", "-n", "--target-is-zero", "-r", "\(bytesPerSecond)", "-O", "raw", address(of: member, in: path),
+                Sandbox.draft,
+            ], source: path, draft: draft)
     }
 
     /// The image as QEMU finds it in the sandbox. The format is given, so QEMU never guesses it. `"backing":null` keeps QEMU from opening

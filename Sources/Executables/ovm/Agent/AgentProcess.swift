@@ -90,7 +90,10 @@ struct AgentProcess {
         let machines = try await startHypervisor(configuration, loops)
         let hypervisor = MeasuredHypervisor(machines, factory: store)
         let network = try makeNetwork(configuration, certificates, loops.next())
-        let volumes = VolumeStorage(pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool())
+        var storageSettings = VolumeStorageSettings()
+        if let rate = configuration.storageMebibytesPerSecond { storageSettings.copyBytesPerSecond = Int64(rate) << 20 }
+        let volumes = VolumeStorage(
+            pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool(), settings: storageSettings)
         let loop = try await makeLoop(configuration, storage, stored, hypervisor, network, renewal, volumes, loops.next())
         let peer = try NetworkAddress.required(configuration.peerAddress)
         let consoles = ConsoleDesk(
