@@ -164,7 +164,9 @@ let services: [Target] = [
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "Placement", "WireFormat", "SimulatedHost",
             "DequeModule",
-        ], settings: fast),
+        ],
+        // Checks for overlapping access take 4 % of a simulation. No agent runs this module, and the tests keep the checks.
+        settings: fast + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
 ]
 
 let executables: [Target] = [

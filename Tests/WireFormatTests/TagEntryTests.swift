@@ -29,6 +29,32 @@ struct TagEntryTests {
         ]
     }
 
+    private static func damage(_ bytes: [UInt8], _ random: inout SplitMix64) -> [UInt8] {
+        var damaged = bytes
+        for _ in 0...Int(random.next() % 3) {
+            damaged[Int(random.next() % UInt64(bytes.count))] = UInt8(truncatingIfNeeded: random.next())
+        }
+        if random.next() % 4 == 0 { damaged.removeLast(Int(random.next() % UInt64(bytes.count))) }
+        return damaged
+    }
+
+    @Test("a forwarded write has the same bytes, and damaged ones are read in the same way")
+    func forwardedWrites() throws {
+        let seed = UInt64.random(in: .min ... .max)
+        var random = SplitMix64(seed: seed)
+        for case .command(let entry) in try Self.entries().map(\.content) {
+            let frame = PeerFrame.message(.forward(entry))
+            let bytes = try #require(frame.tagWriteBytes)
+            #expect(bytes == WireEntryCoding().serialized(WirePeerFrame(frame)))
+            #expect(try PeerFrameCoding.decode(bytes) == frame)
+            for _ in 0..<2_000 {
+                let damaged = Self.damage(bytes, &random)
+                guard let read = PeerFrame(tagWriteBytes: damaged) else { continue }
+                #expect(try read == PeerFrameCoding.decode(messageBytes: damaged), "seed \(seed)")
+            }
+        }
+    }
+
     @Test("the bytes are the same")
     func sameBytes() throws {
         for entry in try Self.entries() {
@@ -56,11 +82,7 @@ struct TagEntryTests {
         for entry in try Self.entries() {
             let bytes = try #require(entry.tagWriteBytes)
             for _ in 0..<5_000 {
-                var damaged = bytes
-                for _ in 0...Int(random.next() % 3) {
-                    damaged[Int(random.next() % UInt64(bytes.count))] = UInt8(truncatingIfNeeded: random.next())
-                }
-                if random.next() % 4 == 0 { damaged.removeLast(Int(random.next() % UInt64(bytes.count))) }
+                let damaged = Self.damage(bytes, &random)
                 guard let read = RaftEntry(tagWriteBytes: damaged) else { continue }
                 let expected = try RaftEntry(messageBytes: damaged)
                 #expect(read == expected, "seed \(seed)")

@@ -68,6 +68,7 @@ package enum PeerFrameCoding {
         case .message(.newerEntries), .message(.newerCommittedEntry): throw WireError("A log entry of a newer agent cannot be forwarded.")
         default: break
         }
+        if let bytes = frame.tagWriteBytes { return bytes }
         do {
             return try WirePeerFrame(frame).serializedBytes()
         } catch {
@@ -80,6 +81,12 @@ package enum PeerFrameCoding {
     ///
     /// - Throws: `WireError` if the bytes are not one complete frame within its limits.
     package static func decode(_ bytes: [UInt8]) throws(WireError) -> PeerFrame {
+        if let frame = PeerFrame(tagWriteBytes: bytes) { return frame }
+        return try decode(messageBytes: bytes)
+    }
+
+    /// Decodes a frame with the generated code.
+    static func decode(messageBytes bytes: [UInt8]) throws(WireError) -> PeerFrame {
         let wire: WirePeerFrame
         do {
             wire = try WirePeerFrame(serializedBytes: bytes, options: decodingOptions)

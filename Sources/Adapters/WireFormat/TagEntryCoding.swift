@@ -1,3 +1,4 @@
+import AgentCore
 import PoolModel
 import RaftCore
 
@@ -7,42 +8,13 @@ import RaftCore
 extension RaftEntry {
     /// The encoding of an operator's write of a tag. Nil for all other entries.
     var tagWriteBytes: [UInt8]? {
-        guard case .command(let entry) = content, case .machine(let machine, .putTag(let key, let value)) = entry.command,
-            case .operator(let name, let account, let token) = entry.principal, entry.idempotency == nil, entry.expected == nil
-        else { return nil }
-        var tag = FieldWriter()
-        tag.add(1, key.text)
-        tag.add(2, value)
-        var request = FieldWriter()
-        request.add(1, WireField.text(machine))
-        request.add(12, tag)
-        var command = FieldWriter()
-        command.add(5, request)
-        var author = FieldWriter()
-        author.add(1, name)
-        author.add(2, account.number)
-        if let token { author.add(3, token.number, isOptional: true) }
-        var principal = FieldWriter()
-        principal.add(1, author)
-        var whole = FieldWriter()
-        whole.add(1, command)
-        whole.add(2, principal)
-        whole.add(3, UInt64(bitPattern: entry.proposedAt.milliseconds))
-        whole.add(4, entry.reason)
-        if let identity = entry.request {
-            var request = FieldWriter()
-            request.add(1, identity.member.number)
-            request.add(2, identity.session.number)
-            request.add(3, identity.sequence)
-            request.add(4, identity.firstOutstanding)
-            whole.add(5, request)
-        }
+        guard case .command(let entry) = content else { return nil }
         var writer = FieldWriter()
         writer.add(1, index.number)
         writer.add(2, term.number)
         writer.add(3, UInt64(bitPattern: Int64(size)))
-        writer.add(6, whole)
-        return writer.bytes
+        // The log keeps these bytes, so they get an array without spare room.
+        return writer.add(6, tagWrite: entry) ? writer.bytes.withUnsafeBytes { Array($0) } : nil
     }
 
     /// Reads an operator's write of a tag. Nil for all other entries, and for any unusual or invalid encoding. The generated code then
@@ -60,8 +32,65 @@ extension RaftEntry {
     }
 }
 
+extension PeerFrame {
+    /// The encoding of a frame that forwards an operator's write of a tag. Nil for all other frames.
+    var tagWriteBytes: [UInt8]? {
+        guard case .message(.forward(let entry)) = self else { return nil }
+        var writer = FieldWriter()
+        return writer.add(3, tagWrite: entry) ? writer.bytes : nil
+    }
+
+    /// Reads such a frame. Nil for all other frames, and for any unusual or invalid encoding.
+    init?(tagWriteBytes bytes: [UInt8]) {
+        let entry = bytes.withUnsafeBytes { buffer -> PoolEntry? in
+            var reader = FieldReader(buffer)
+            guard var whole = reader.message(3), reader.isAtEnd else { return nil }
+            return PoolEntry(tagWrite: &whole)
+        }
+        guard let entry else { return nil }
+        self = .message(.forward(entry))
+    }
+}
+
+extension FieldWriter {
+    /// - Returns: false if the entry is no operator's write of a tag.
+    fileprivate mutating func add(_ field: UInt8, tagWrite entry: PoolEntry) -> Bool {
+        guard case .machine(let machine, .putTag(let key, let value)) = entry.command,
+            case .operator(let name, let account, let token) = entry.principal, entry.idempotency == nil, entry.expected == nil
+        else { return false }
+        add(field) { whole in
+            whole.add(1) { command in
+                command.add(5) { request in
+                    request.add(1, WireField.text(machine))
+                    request.add(12) { tag in
+                        tag.add(1, key.text)
+                        tag.add(2, value)
+                    }
+                }
+            }
+            whole.add(2) { principal in
+                principal.add(1) { author in
+                    author.add(1, name)
+                    author.add(2, account.number)
+                    if let token { author.add(3, token.number, isOptional: true) }
+                }
+            }
+            whole.add(3, UInt64(bitPattern: entry.proposedAt.milliseconds))
+            whole.add(4, entry.reason)
+            guard let identity = entry.request else { return }
+            whole.add(5) { request in
+                request.add(1, identity.member.number)
+                request.add(2, identity.session.number)
+                request.add(3, identity.sequence)
+                request.add(4, identity.firstOutstanding)
+            }
+        }
+        return true
+    }
+}
+
 extension PoolEntry {
-    fileprivate init?(tagWrite reader: inout FieldReader) {
+    fileprivate convenience init?(tagWrite reader: inout FieldReader) {
         guard var command = reader.message(1), var machine = command.message(5), command.isAtEnd, let name = machine.text(1),
             var tag = machine.message(12), machine.isAtEnd, let key = tag.text(1).flatMap({ TagKey($0) }), let value = tag.text(2),
             tag.isAtEnd, var principal = reader.message(2), var author = principal.message(1), principal.isAtEnd,
@@ -79,20 +108,20 @@ extension PoolEntry {
                 member: ServerID(member), session: SessionNumber(session), sequence: sequence, firstOutstanding: first)
         }
         guard reader.isAtEnd, reason.utf8.count <= 256 else { return nil }
-        do throws(WireError) {
-            self.init(
-                command: .machine(try WireField.machine(name), .putTag(key, value)),
-                principal: .operator(name: operatorName, account: AccountID(account), token: token.map { LogIndex($0) }),
-                proposedAt: PoolTime(milliseconds: Int64(proposed)), reason: reason, request: request, idempotency: nil, expected: nil)
-        } catch {
-            return nil
-        }
+        let target: MachineReference
+        do throws(WireError) { target = try WireField.machine(name) } catch { return nil }
+        self.init(
+            command: .machine(target, .putTag(key, value)),
+            principal: .operator(name: operatorName, account: AccountID(account), token: token.map { LogIndex($0) }),
+            proposedAt: PoolTime(milliseconds: Int64(proposed)), reason: reason, request: request, idempotency: nil, expected: nil)
     }
 }
 
 /// Writes the fields of one message of Protocol Buffers, in ascending order.
 private struct FieldWriter {
     private(set) var bytes: [UInt8] = []
+
+    init() { bytes.reserveCapacity(512) }
 
     /// - Parameter isOptional: whether the schema has `optional`. Otherwise a zero is left out.
     mutating func add(_ field: UInt8, _ number: UInt64, isOptional: Bool = false) {
@@ -108,10 +137,15 @@ private struct FieldWriter {
         bytes.append(contentsOf: text.utf8)
     }
 
-    mutating func add(_ field: UInt8, _ message: FieldWriter) {
+    /// Adds a message with the fields that `content` writes.
+    mutating func add(_ field: UInt8, content: (inout FieldWriter) -> Void) {
         bytes.append(field << 3 | 2)
-        add(UInt64(message.bytes.count))
-        bytes.append(contentsOf: message.bytes)
+        let start = bytes.count
+        content(&self)
+        // The length is known only now. It is written behind the message, and then moved before it.
+        let end = bytes.count
+        add(UInt64(end - start))
+        for _ in end..<bytes.count { bytes.insert(bytes.removeLast(), at: start) }
     }
 
     private mutating func add(_ number: UInt64) {
@@ -139,7 +173,9 @@ private struct FieldReader {
     mutating func number(_ field: UInt8) -> UInt64? { read(field << 3) { $0.number() } }
 
     mutating func text(_ field: UInt8) -> String? {
-        read(field << 3 | 2) { reader in reader.content().flatMap { String(validating: $0, as: UTF8.self) } }
+        read(field << 3 | 2) { reader in
+            reader.content().flatMap { String(validating: $0.assumingMemoryBound(to: UInt8.self), as: UTF8.self) }
+        }
     }
 
     mutating func message(_ field: UInt8) -> FieldReader? { read(field << 3 | 2) { $0.content() }.map { FieldReader($0) } }

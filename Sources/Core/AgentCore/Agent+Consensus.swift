@@ -67,13 +67,13 @@ extension Agent {
             }
             let applied = state.apply(command, at: entry.index)
             requests.applied(command, applied.outcome, at: entry.index, by: identity, &effects)
-            if session.number == state.servers[identity.server]?.session, let first = state.requests[identity.server]?.firstOutstanding {
-                requests.skip(to: first)
-            }
             snapshots.appliedBytes += entry.size
             noteApplied(command)
             compareOwnDigest(&effects)
             if isHalted { return }
+        }
+        if session.number == state.servers[identity.server]?.session, let first = state.requests[identity.server]?.firstOutstanding {
+            requests.skip(to: first)
         }
         effects.append(.applied(last.index))
         afterApplying(&effects)

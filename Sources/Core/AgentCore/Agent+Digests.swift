@@ -13,7 +13,7 @@ extension Agent {
     mutating func compareOwnDigest(_ effects: inout [AgentEffect]) {
         let index = state.appliedIndex
         guard index.number % settings.digestInterval == 0, index.number > 0 else { return }
-        let digest = state.digest
+        let digest = state.digest(inRound: index.number / settings.digestInterval)
         digests.keepOwn(digest, at: index)
         if raft.committedConfiguration.voters.contains(identity.server) {
             for peer in peers { effects.append(.send(.stateDigest(index: index, digest: digest), to: peer.server)) }

@@ -15,15 +15,14 @@ extension Agent {
                     client, .notTaken(cause: "too many changes are waiting on this server (limit \(settings.pendingRequests))")))
             return
         }
-        let proposed = PoolEntry(command: command, principal: principal, proposedAt: now.wall, reason: reason)
+        let proposed = PoolEntry(
+            command: command, principal: principal, proposedAt: now.wall, reason: reason, idempotency: idempotency, expected: expected)
         if let refusal = proposed.refusalOfSize {
             effects.append(.answerWrite(client, .outcome(.refused(refusal), index: state.appliedIndex)))
             return
         }
         let deadline = now.monotonic + settings.writePatience
-        let write = PendingWrite(
-            client: client, command: command, principal: principal, reason: reason, idempotency: idempotency, expected: expected,
-            deadline: deadline)
+        let write = PendingWrite(client: client, entry: proposed, deadline: deadline)
         requests.schedule(deadline)
         if requests.unnamed.isEmpty, let session = sessionForWrites { return name(write, in: session, &effects) }
         requests.unnamed.append(write)
@@ -46,10 +45,10 @@ extension Agent {
         requests.nextSequence += 1
         var write = write
         write.entry = PoolEntry(
-            command: write.command, principal: write.principal, proposedAt: now.wall, reason: write.reason,
+            command: write.entry.command, principal: write.entry.principal, proposedAt: now.wall, reason: write.entry.reason,
             request: RequestIdentity(
                 member: identity.server, session: session, sequence: sequence, firstOutstanding: firstOutstanding),
-            idempotency: write.idempotency, expected: write.expected)
+            idempotency: write.entry.idempotency, expected: write.entry.expected)
         requests.writes[sequence] = write
         dispatchWrite(sequence, &effects)
     }

@@ -46,7 +46,7 @@ package enum AgentInput: Sendable {
     /// The state at this index was encoded for a snapshot.
     case snapshotEncoded(index: LogIndex, data: [UInt8])
     /// A client's command. It gets exactly one `.answerWrite`.
-    case submit(
+    indirect case submit(
         ClientRequestID, PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex? = nil)
     /// Requests of clients and of other members that arrived together. One write to the disk and one message to each peer carry all writes,
     /// and one round of heartbeats confirms all reads.
@@ -66,15 +66,15 @@ package enum AgentInput: Sendable {
     /// the operation.
     case operationProgressed(DomainOperationID, mebibytes: Int)
     /// A storage operation has ended, also after `.cancelStorage`.
-    case storageEnded(StorageAttempt, StorageOperationResult)
+    indirect case storageEnded(StorageAttempt, StorageOperationResult)
     /// The finished part of a storage operation, 0 to 1,000. It arrives about once a second.
     case storageProgressed(StorageAttempt, permille: Int)
     /// The server's facts, after they were read again.
-    case factsRead(ServerFacts)
+    indirect case factsRead(ServerFacts)
     /// The service that would start domains without the pool, after it was read again. Nil if no such service is switched on.
     case domainRestorerRead(DomainRestorer?)
     /// The new certificate authority that `.makeAuthority` requested.
-    case authorityMade(PoolAuthority)
+    indirect case authorityMade(PoolAuthority)
     /// Hand leadership over to `target`. If that is nil, the best follower takes over.
     case transferMastership(target: ServerID?)
     /// Stop gracefully: hand leadership over, release the session, and leave the domains running.
@@ -135,14 +135,16 @@ package enum NoticeLevel: Hashable, Sendable {
 }
 
 /// A request of an agent to its runtime. The runtime performs the effects in their order.
+///
+/// Large cases are indirect, because each effect takes the space of the largest one.
 package enum AgentEffect: Sendable {
     /// Store this durably, then give `.writeCompleted(sequence)`.
-    case write(RaftWrite)
+    indirect case write(RaftWrite)
     /// Read these entries of the log from the disk, or the first ones of them. Then give `.entriesRead`.
     case readEntries(from: LogIndex, through: LogIndex)
     case send(PeerMessage, to: ServerID)
     /// Encode this state, then give `.snapshotEncoded`.
-    case encodeSnapshot(PoolState, index: LogIndex)
+    indirect case encodeSnapshot(PoolState, index: LogIndex)
     case answerWrite(ClientRequestID, WriteAnswer)
     case answerRead(ClientRequestID, ReadAnswer)
     /// The progress of tasks, sorted by task number. Empty if the master did not answer.
@@ -150,11 +152,11 @@ package enum AgentEffect: Sendable {
     /// List all domains, also those that the pool did not create. Then give `.domainsListed`.
     case listDomains(number: UInt64)
     /// Perform the operation, then give `.operationEnded`. Several operations may run at once. None of them may block the event loop.
-    case perform(DomainOperationID, DomainOperation)
+    indirect case perform(DomainOperationID, DomainOperation)
     /// Cancel an operation, if that is possible. It still ends with `.operationEnded`.
     case cancel(DomainOperationID)
     /// Perform the operation on the pool's storage, then give `.storageEnded`.
-    case performStorage(StorageAttempt, StorageOperation)
+    indirect case performStorage(StorageAttempt, StorageOperation)
     /// Cancel a storage operation. It still ends with `.storageEnded`.
     case cancelStorage(StorageAttempt)
     /// The repositories of the pool. Read the facts now, with those repositories that this server sees, and use this list from now on.
@@ -164,7 +166,7 @@ package enum AgentEffect: Sendable {
     /// Create a new certificate authority for the pool, then give `.authorityMade`.
     case makeAuthority
     /// Issue certificates with this authority from now on. It may be in use already.
-    case useAuthority(PoolAuthority)
+    indirect case useAuthority(PoolAuthority)
     /// All entries up to this index are applied. Clients that watch the state can now read it.
     case applied(LogIndex)
     /// The master, the term or this server's role has changed.

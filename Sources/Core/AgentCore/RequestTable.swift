@@ -5,14 +5,9 @@ import RaftCore
 /// A client's write that waits for its outcome.
 struct PendingWrite: Sendable {
     let client: ClientRequestID
-    /// The entry with its request identity, which ensures that the entry is applied once. Nil until the session is open, because the
-    /// session is a part of that identity.
-    var entry: PoolEntry?
-    let command: PoolCommand
-    let principal: Principal
-    let reason: String
-    let idempotency: IdempotencyKey?
-    let expected: LogIndex?
+    /// The entry gets its request identity when the session is open, because the session is a part of that identity. The identity ensures
+    /// that the entry is applied once.
+    var entry: PoolEntry
     let deadline: MonotonicInstant
     /// Whether the write was ever sent to a leader. That leader may be this agent.
     var wasSent = false
@@ -78,7 +73,7 @@ struct RequestTable: Sendable {
         _ entry: PoolEntry, _ outcome: CommandOutcome, at index: LogIndex, by identity: AgentIdentity, _ effects: inout [AgentEffect]
     ) {
         guard let request = entry.request, request.member == identity.server else { return }
-        guard let write = writes[request.sequence], write.entry?.request?.session == request.session else { return }
+        guard let write = writes[request.sequence], write.entry.request?.session == request.session else { return }
         writes[request.sequence] = nil
         effects.append(.answerWrite(write.client, Self.answer(outcome, at: index)))
     }

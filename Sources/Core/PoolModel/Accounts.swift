@@ -1,11 +1,9 @@
 /// The identifier of an account: the log index of the command that created it.
-package struct AccountID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package let number: UInt64
+@usableFromInline
+package struct AccountID: Numbered {
+    @usableFromInline package let number: UInt64
 
     package init(_ number: UInt64) { self.number = number }
-
-    package static func < (left: AccountID, right: AccountID) -> Bool { left.number < right.number }
-    package var description: String { "\(number)" }
 }
 
 /// The permissions of an account. Each role includes the ones before it.

@@ -1,11 +1,9 @@
 /// The identifier of a group: the log index of the command that created it.
-package struct GroupID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package let number: UInt64
+@usableFromInline
+package struct GroupID: Numbered {
+    @usableFromInline package let number: UInt64
 
     package init(_ number: UInt64) { self.number = number }
-
-    package static func < (left: GroupID, right: GroupID) -> Bool { left.number < right.number }
-    package var description: String { "\(number)" }
 }
 
 /// The name of a group, unique in its pool: 1 to 63 of `[A-Za-z0-9._-]`, beginning with a letter or a digit.

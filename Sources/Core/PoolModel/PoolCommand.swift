@@ -91,7 +91,9 @@ package indirect enum PoolCommand: Hashable, Sendable {
 }
 
 /// A command in the log, or on its way to the log, with its requester, time and reason.
-package struct PoolEntry: Hashable, Sendable {
+///
+/// An entry never changes. It is a class, because messages, effects and the log would otherwise copy all its fields at each step.
+package final class PoolEntry: Hashable, Sendable {
     package let command: PoolCommand
     package let principal: Principal
     /// The time on the proposer's clock. The state machine derives pool time from it.
@@ -125,5 +127,17 @@ package struct PoolEntry: Hashable, Sendable {
         PoolEntry(
             command: command, principal: principal, proposedAt: time, reason: reason, request: request, idempotency: idempotency,
             expected: expected)
+    }
+
+    package static func == (left: PoolEntry, right: PoolEntry) -> Bool {
+        if left === right { return true }
+        return left.command == right.command && left.principal == right.principal && left.proposedAt == right.proposedAt
+            && left.reason == right.reason && left.request == right.request && left.idempotency == right.idempotency
+            && left.expected == right.expected
+    }
+
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(command)
+        hasher.combine(request)
     }
 }

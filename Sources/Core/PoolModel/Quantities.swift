@@ -37,20 +37,21 @@ package struct KilobitsPerSecond: Hashable, Comparable, Sendable, CustomStringCo
 /// A point on this server's monotonic clock, in nanoseconds from an origin that only this process knows.
 ///
 /// It is never stored or sent, because another server cannot interpret it.
+@usableFromInline
 package struct MonotonicInstant: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package let nanoseconds: Int64
+    @usableFromInline package let nanoseconds: Int64
 
     package init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
     package static let zero = MonotonicInstant(nanoseconds: 0)
-    package static func < (left: MonotonicInstant, right: MonotonicInstant) -> Bool { left.nanoseconds < right.nanoseconds }
+    @inlinable package static func < (left: MonotonicInstant, right: MonotonicInstant) -> Bool { left.nanoseconds < right.nanoseconds }
     package static func + (left: MonotonicInstant, right: Duration) -> MonotonicInstant {
         MonotonicInstant(nanoseconds: left.nanoseconds + right.wholeNanoseconds)
     }
     package static func - (left: MonotonicInstant, right: MonotonicInstant) -> Duration {
         .nanoseconds(left.nanoseconds - right.nanoseconds)
     }
-    package var description: String { "\(nanoseconds) ns" }
+    @usableFromInline package var description: String { "\(nanoseconds) ns" }
 }
 
 /// Pool time: milliseconds since 1970-01-01 UTC, taken from the proposers' clocks. It goes backwards only if an administrator corrects it.
@@ -71,5 +72,8 @@ package struct PoolTime: Hashable, Comparable, Sendable, CustomStringConvertible
 
 extension Duration {
     /// The duration in whole nanoseconds, rounded towards zero.
-    package var wholeNanoseconds: Int64 { components.seconds * 1_000_000_000 + components.attoseconds / 1_000_000_000 }
+    package var wholeNanoseconds: Int64 {
+        let (seconds, attoseconds) = components
+        return seconds * 1_000_000_000 + attoseconds / 1_000_000_000
+    }
 }

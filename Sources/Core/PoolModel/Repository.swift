@@ -1,11 +1,9 @@
 /// The number of a repository: the log index of the command that added it.
-package struct RepositoryID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package let number: UInt64
+@usableFromInline
+package struct RepositoryID: Numbered {
+    @usableFromInline package let number: UInt64
 
     package init(_ number: UInt64) { self.number = number }
-
-    package static func < (left: RepositoryID, right: RepositoryID) -> Bool { left.number < right.number }
-    package var description: String { "\(number)" }
 }
 
 /// The name of a repository, unique in its pool: 1 to 63 of `[A-Za-z0-9._-]`, beginning with a letter or a digit.

@@ -1,11 +1,9 @@
 /// The identifier of a placement rule: the log index of the command that created it.
-package struct RuleID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package let number: UInt64
+@usableFromInline
+package struct RuleID: Numbered {
+    @usableFromInline package let number: UInt64
 
     package init(_ number: UInt64) { self.number = number }
-
-    package static func < (left: RuleID, right: RuleID) -> Bool { left.number < right.number }
-    package var description: String { "\(number)" }
 }
 
 /// The name of a placement rule, unique in its pool: 1 to 63 of `[A-Za-z0-9._-]`, beginning with a letter or a digit.

@@ -1,11 +1,9 @@
 /// The number of a template: the log index of the command that created it.
-package struct TemplateID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package let number: UInt64
+@usableFromInline
+package struct TemplateID: Numbered {
+    @usableFromInline package let number: UInt64
 
     package init(_ number: UInt64) { self.number = number }
-
-    package static func < (left: TemplateID, right: TemplateID) -> Bool { left.number < right.number }
-    package var description: String { "\(number)" }
 }
 
 /// The name of a template, unique in its pool. The rules are those of virtual machines.

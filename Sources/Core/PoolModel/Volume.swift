@@ -1,11 +1,9 @@
 /// The number of a volume. The state machine assigns it. Numbers are never reused.
-package struct VolumeID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package let number: UInt64
+@usableFromInline
+package struct VolumeID: Numbered {
+    @usableFromInline package let number: UInt64
 
     package init(_ number: UInt64) { self.number = number }
-
-    package static func < (left: VolumeID, right: VolumeID) -> Bool { left.number < right.number }
-    package var description: String { "\(number)" }
 }
 
 /// The name of a volume, unique in its pool: 1 to 100 of `[A-Za-z0-9._-]`, beginning with a letter or a digit.

@@ -5,7 +5,16 @@ extension PoolState {
     /// The digest of the whole state. Equal states have equal digests. Different states have different digests, except in 1 of 2^64 cases.
     ///
     /// Tags and events have their own digests, which are always up to date. So this is cheap enough to compute every 1,000 entries.
-    package var digest: UInt64 {
+    package var digest: UInt64 { digest(ofMachines: machines.keys.sorted()) }
+
+    /// The digest that agents compare. It covers about 1,000 machines and everything else, because all machines of a large pool would hold
+    /// up the agent for too long. Each round covers other machines.
+    package func digest(inRound round: UInt64) -> UInt64 {
+        let rounds = UInt64(max(1, (machines.count + 999) / 1_000))
+        return digest(ofMachines: machines.keys.filter { $0.number % rounds == round % rounds }.sorted())
+    }
+
+    private func digest(ofMachines covered: [VirtualMachineID]) -> UInt64 {
         var digest = StateDigest()
         digest.add(appliedIndex.number)
         digest.add(formatVersion)
@@ -24,7 +33,7 @@ extension PoolState {
         digest.add(servers.count)
         for id in servers.keys.sorted() { servers[id]?.add(to: &digest) }
         digest.add(machines.count)
-        for id in machines.keys.sorted() { machines[id]?.add(to: &digest) }
+        for id in covered { machines[id]?.add(to: &digest) }
         digest.add(tokens.count)
         for id in tokens.keys.sorted() { tokens[id]?.add(to: &digest) }
         digest.add(accounts.count)

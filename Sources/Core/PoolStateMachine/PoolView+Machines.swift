@@ -10,6 +10,8 @@ extension PoolView {
 
     package var machineCount: Int { isComplete ? state.machines.count : machines.count { _ in true } }
 
+    package var tagCount: Int { isComplete ? state.machines.tagCount : machines.reduce(0) { $0 + $1.tags.count } }
+
     /// The virtual machines by name.
     package var machinesInOrder: [VirtualMachine] { machines.sorted { $0.name < $1.name } }
 

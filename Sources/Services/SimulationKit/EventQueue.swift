@@ -39,8 +39,10 @@ struct EventQueue {
     private mutating func sink() {
         var parent = 0
         while true {
+            let (left, right) = (2 * parent + 1, 2 * parent + 2)
             var least = parent
-            for child in [2 * parent + 1, 2 * parent + 2] where child < heap.count && heap[child].precedes(heap[least]) { least = child }
+            if left < heap.count, heap[left].precedes(heap[least]) { least = left }
+            if right < heap.count, heap[right].precedes(heap[least]) { least = right }
             guard least != parent else { return }
             heap.swapAt(parent, least)
             parent = least

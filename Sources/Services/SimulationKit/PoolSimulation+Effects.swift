@@ -177,7 +177,7 @@ extension PoolSimulation {
     /// Whether a server's agent has the other server in its peer list, with the correct key.
     func knows(_ server: SimulatedServer, _ other: ServerID) -> Bool {
         guard let key = servers[other]?.introduction.key else { return false }
-        return server.peers.contains { $0.server == other && $0.key == key }
+        return server.peers.indices.contains { server.peers[$0].server == other && server.peers[$0].key == key }
     }
 
     private func peersChanged(_ peers: [PeerDescription], of server: SimulatedServer) {
