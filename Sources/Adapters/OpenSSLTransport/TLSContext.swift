@@ -63,7 +63,7 @@ package final class TLSContext: @unchecked Sendable {
         let newest = configuration.allowsTLS13 ? TLS1_3_VERSION : TLS1_2_VERSION
         SSL_CTX_set_security_level(handle, Self.securityLevel)
         SSL_CTX_set_options(handle, ovm_SSL_OP_hardening())
-        _ = ovm_SSL_CTX_set_mode(handle, Int(SSL_MODE_RELEASE_BUFFERS))
+        // SSL_MODE_RELEASE_BUFFERS stays off. It would save 34 KiB for each idle connection, but allocate them again for each request.
         ovm_SSL_CTX_set_max_cert_list(handle, Self.peerChainByteLimit)
         // Disable tickets and the session cache. A resumed session would skip the check of the certificate and its expiry.
         _ = ovm_SSL_CTX_set_session_cache_mode(handle, Int(SSL_SESS_CACHE_OFF))

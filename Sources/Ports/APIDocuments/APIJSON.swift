@@ -19,7 +19,8 @@ package enum APIJSON {
     /// Adds a text as a JSON string.
     static func appendQuoted(_ text: String, to json: inout [UInt8]) {
         let quote = UInt8(ascii: "\"")
-        let isPlain = text.utf8.allSatisfy { $0 >= 0x20 && $0 < 0x7F && $0 != quote && $0 != UInt8(ascii: "\\") }
+        var text = text
+        let isPlain = text.withUTF8 { $0.allSatisfy { $0 >= 0x20 && $0 < 0x7F && $0 != quote && $0 != UInt8(ascii: "\\") } }
         guard !isPlain else {
             json.append(quote)
             json.append(contentsOf: text.utf8)

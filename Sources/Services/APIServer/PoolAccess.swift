@@ -78,10 +78,28 @@ struct PoolAccess: Sendable {
     struct Direct: Sendable {
         fileprivate let gateway: any DirectGateway
 
+        /// A valid credential, with its owner.
+        struct Login: Sendable {
+            let reader: Reader
+            fileprivate let credential: ShownCredential
+            fileprivate let time: PoolTime
+            /// The index of the state that has accepted the credential. Nil if that state had entries that may not be committed.
+            fileprivate let index: LogIndex?
+
+            /// The owner's sight in this state. A committed state never changes, so only another index needs another check.
+            fileprivate func sight(in state: PoolState) throws(APIRefusal) -> Sight {
+                state.appliedIndex == index ? reader.sight : try PoolAccess.reader(showing: credential, at: time, state).sight
+            }
+        }
+
         /// Finds the caller with this credential in this server's own copy of the state.
-        func reader(showing credential: ShownCredential, at now: PoolTime) throws(APIRefusal) -> Reader {
-            let found = gateway.look { state, _ in
-                Result { () throws(APIRefusal) in try PoolAccess.reader(showing: credential, at: now, state) }
+        func login(showing credential: ShownCredential, at now: PoolTime) throws(APIRefusal) -> Login {
+            let found = gateway.look { state, context in
+                Result { () throws(APIRefusal) in
+                    Login(
+                        reader: try PoolAccess.reader(showing: credential, at: now, state), credential: credential, time: now,
+                        index: state.appliedIndex == context.index ? context.index : nil)
+                }
             }
             guard let found else { throw PoolAPI.noMaster("This server's agent has ended.") }
             return try found.get()
@@ -91,13 +109,12 @@ struct PoolAccess: Sendable {
         ///
         /// - Parameter done: called once with the tag. Nil if the answer is a refusal.
         func tag(
-            _ key: TagKey, of machine: VirtualMachineName, _ consistency: ReadConsistency, showing credential: ShownCredential,
-            at now: PoolTime, _ done: @escaping @Sendable (SeenTag?) -> Void
+            _ key: TagKey, of machine: VirtualMachineName, _ consistency: ReadConsistency, for login: Login,
+            _ done: @escaping @Sendable (SeenTag?) -> Void
         ) {
             let look: @Sendable (PoolState, AnswerContext) -> SeenTag? = { state, context in
                 do throws(APIRefusal) {
-                    let sight = try PoolAccess.reader(showing: credential, at: now, state).sight
-                    return state.tag(key, of: machine, seenBy: sight).map { tag in
+                    return state.tag(key, of: machine, seenBy: try login.sight(in: state)).map { tag in
                         SeenTag(
                             value: tag.value, version: tag.version, answer: AnswerReflection(context, in: state), age: context.age)
                     }

@@ -131,13 +131,21 @@ extension AgentLoop: DirectGateway {
     ) {
         assumeIsolated { loop in
             guard !loop.hasEnded else { return done(nil) }
-            let client = loop.makeClient()
-            loop.reads[client] = { loop, answer in
-                guard case .ready(let age) = answer else { return done(nil) }
-                let context = loop.answerContext(age: age)
-                done(loop.core.look { body($0, context) })
-            }
-            loop.take(.read(client, .linearizable))
+            loop.gatheredLooks.append { loop, context in done(context.map { context in loop.core.look { body($0, context) } }) }
+            if loop.gatheredLooks.count == 1 { onLoop { $0.startLooks() } }
         }
+    }
+
+    /// Passes all gathered reads to the core as one. It begins after each of them has arrived, so it is linearizable for all.
+    private func startLooks() {
+        let looks = gatheredLooks
+        gatheredLooks = []
+        guard !hasEnded else { return looks.forEach { $0(self, nil) } }
+        let client = makeClient()
+        reads[client] = { loop, answer in
+            let context: AnswerContext? = if case .ready(let age) = answer { loop.answerContext(age: age) } else { nil }
+            for look in looks { look(loop, context) }
+        }
+        take(.read(client, .linearizable))
     }
 }

@@ -40,6 +40,8 @@ package actor AgentLoop {
     var watchers: [UInt64: AsyncStream<LogIndex>.Continuation] = [:]
     /// The requests that have arrived in this turn of the event loop.
     private var gathered: [AgentInput] = []
+    /// The direct reads that have arrived in this turn of the event loop. Their context is nil after a refusal.
+    var gatheredLooks: [@Sendable (isolated AgentLoop, AnswerContext?) -> Void] = []
 
     private var timer: Scheduled<Void>?
     private var timerDeadline: MonotonicInstant?

@@ -36,6 +36,8 @@ struct PeerConnection {
     var isRefusedTransfer = false
     /// The bytes that the kernel has not accepted yet.
     var queuedBytes = 0
+    /// The frames since the last flush. They go through TLS together.
+    var unsent: ByteBuffer?
     var isFlushScheduled = false
     /// The reason why this agent closed the connection.
     var refusal: PeerRefusal?
@@ -46,6 +48,14 @@ struct PeerConnection {
         self.channel = channel
         self.route = route
         self.introductionTimer = introductionTimer
+    }
+
+    /// Adds a frame, with its length before it.
+    mutating func queue(frame bytes: [UInt8]) {
+        var frames = unsent.take() ?? channel.allocator.buffer(capacity: bytes.count + 4)
+        queuedBytes += frames.writeInteger(UInt32(bytes.count))
+        queuedBytes += frames.writeBytes(bytes)
+        unsent = frames
     }
 
     /// Whether another end opened the connection and has not proved yet that it is a member.

@@ -144,7 +144,7 @@ extension PeerNetwork {
     func end(_ id: PeerConnectionID, _ refusal: PeerRefusal) {
         guard let connection = connections[id] else { return }
         if connection.refusal == nil { connections[id]?.refusal = refusal }
-        connection.channel.flush()
+        flush(id)
         connection.channel.close(promise: nil)
     }
 

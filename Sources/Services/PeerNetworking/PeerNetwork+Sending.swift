@@ -9,13 +9,13 @@ import WireFormat
 extension PeerNetwork {
     func sendNow(_ message: PeerMessage, to server: ServerID) {
         let route = PeerRoute(server: server, channel: message.isUrgent ? .urgent : .bulk)
-        guard let id = outgoing[route]?.connection, let connection = connections[id] else {
+        guard let id = outgoing[route]?.connection, let queued = connections[id]?.queuedBytes else {
             // The core learns of this when the next attempt fails, and not now. In response, it may send at once.
             outgoing[route]?.hasDropped = true
             counters.droppedWithoutConnection()
             return
         }
-        guard connection.queuedBytes < queueLimit(route) else {
+        guard queued < queueLimit(route) else {
             counters.droppedByFullQueue()
             guard outgoing[route]?.isFull == false else { return }
             outgoing[route]?.isFull = true
@@ -44,7 +44,7 @@ extension PeerNetwork {
 
     /// Queues a frame on a connection. The caller must flush.
     func write(_ frame: PeerFrame, on id: PeerConnectionID) {
-        guard let channel = connections[id]?.channel else { return }
+        guard connections.keys.contains(id) else { return }
         let bytes: [UInt8]
         do {
             bytes = try encode(frame)
@@ -54,13 +54,8 @@ extension PeerNetwork {
         guard bytes.count <= configuration.limits.frameBytes else {
             return log.error("a message of \(bytes.count) bytes is over the limit of \(configuration.limits.frameBytes) and was not sent")
         }
-        var buffer = channel.allocator.buffer(capacity: bytes.count + 4)
-        buffer.writeInteger(UInt32(bytes.count))
-        buffer.writeBytes(bytes)
-        let count = buffer.readableBytes
-        counters.sent(frameOf: count)
-        connections[id]?.queuedBytes += count
-        channel.write(buffer).whenComplete { _ in self.assumeIsolated { $0.left(id, count) } }
+        counters.sent(frameOf: bytes.count + 4)
+        connections[id]?.queue(frame: bytes)
     }
 
     /// Encodes a frame. A message with log entries often goes to several servers, and is encoded only once.
@@ -81,7 +76,11 @@ extension PeerNetwork {
         outgoing[route]?.isFull = false
     }
 
-    func flush(_ id: PeerConnectionID) { connections[id]?.channel.flush() }
+    func flush(_ id: PeerConnectionID) {
+        guard let frames = connections[id]?.unsent.take(), let channel = connections[id]?.channel else { return }
+        let count = frames.readableBytes
+        channel.writeAndFlush(frames).whenComplete { _ in self.assumeIsolated { $0.left(id, count) } }
+    }
 
     private func scheduleFlush(_ id: PeerConnectionID) {
         guard connections[id]?.isFlushScheduled == false else { return }

@@ -43,6 +43,23 @@ struct DirectAnswerTests {
         }
     }
 
+    @Test("a read gets no tag if the account was locked while the read waited for the newest state")
+    func checksAgain() async throws {
+        let scene = try await Scene()
+        _ = try await scene.createMachine()
+        _ = try await scene.reply("PUT", "/v1/vms/web01/tags/owner", bytes: Array(#""anna""#.utf8), headers: [:])
+        let direct = try await DirectScene(scene)
+        var parts = await scene.gateway.state.parts
+        for position in parts.accounts.indices { parts.accounts[position].isLocked = true }
+        var locked = try PoolState(restoring: parts)
+        locked.skip(to: locked.appliedIndex.next)
+        direct.pool.newest.withLock { $0 = locked }
+
+        let answer = try await direct.send("GET", "/v1/vms/web01/tags/owner", "", [:])
+
+        if case .unusual? = answer {} else { Issue.record("the read was answered") }
+    }
+
     @Test(
         "an unusual request leaves no trace",
         arguments: [
@@ -122,6 +139,8 @@ private struct DirectScene {
 private final class DirectPool: DirectGateway {
     private let state: Mutex<PoolState>
     private let clock: FakeClock
+    /// The state that a linearizable read finds, if this server is behind.
+    let newest = Mutex<PoolState?>(nil)
 
     init(_ state: PoolState, _ clock: FakeClock) {
         self.state = Mutex(state)
@@ -158,6 +177,7 @@ private final class DirectPool: DirectGateway {
     func lookFresh<Value: Sendable>(
         _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value, _ done: @escaping @Sendable (Value?) -> Void
     ) {
+        if let newest = newest.withLock({ $0 }) { state.withLock { $0 = newest } }
         done(look(body))
     }
 

@@ -145,7 +145,8 @@ final class QuickRequestHandler: ChannelDuplexHandler {
             switch answer {
             case .text(let text):
                 APIResponder.log(call.method, call.target, 200, to: quick.log)
-                quick.finish(text, isCallerKnown: true)
+                // The agent first makes all answers of a batch. Encrypting and sending between them would evict its code from the caches.
+                context.eventLoop.assumeIsolated().execute { quick.finish(text, isCallerKnown: true) }
             case .reply(let reply): quick.finish(call.method, call.target, reply)
             case .unusual: quick.answerInTask(call, body, context)
             }

@@ -32,7 +32,8 @@ extension PoolAPI {
     ) -> Bool {
         let start = clock.now()
         do throws(APIRefusal) {
-            let reader = try direct.reader(showing: call.fields.credential, at: start.wall)
+            let login = try direct.login(showing: call.fields.credential, at: start.wall)
+            let reader = login.reader
             guard reader.caller.role != .monitor else { return false }
             guard case .show(let consistency) = call.work else {
                 guard let write = TagWrite(call, body, reader) else { return false }
@@ -42,7 +43,7 @@ extension PoolAPI {
             }
             try admit(reader.caller)
             metrics.began()
-            direct.tag(call.key, of: call.machine, consistency, showing: call.fields.credential, at: start.wall) { [self] found in
+            direct.tag(call.key, of: call.machine, consistency, for: login) { [self] found in
                 guard let found else {
                     metrics.handedOn()
                     gates.giveBack(reader.caller.payer)
@@ -124,7 +125,7 @@ private struct TagWrite: Sendable {
         guard let change = call.fields.change else { return nil }
         switch (call.work, body) {
         case (.put, let body?):
-            let text = body.withUnsafeReadableBytes { RequestDocumentReading.plainText($0) }
+            let text = body.withUnsafeReadableBytes { RequestDocumentReading.plainText($0.assumingMemoryBound(to: UInt8.self)) }
             guard let value = text, value.utf8.count <= APILimits.tagValueBytes else { return nil }
             command = .machine(.named(call.machine), .putTag(call.key, value))
             document = TagDocument(key: call.key.text, value: value)
