@@ -12,6 +12,8 @@ actor FakePast: PastPort {
     /// The sorted indexes of the snapshots. The history begins with the first one, or at 0 without snapshots.
     private let snapshots: [UInt64]
     private let pieceSize: Int
+    /// The number of replays that began at a snapshot or at the start of the log.
+    private(set) var beginnings = 0
     private var failure: PastError?
     private var isHeldUp = false
     private var heldUp: [CheckedContinuation<Void, Never>] = []
@@ -32,6 +34,10 @@ actor FakePast: PastPort {
     }
 
     func fail(_ failure: PastError?) { self.failure = failure }
+    /// Replaces the last entry, as a new master does.
+    func replaceLastEntry() {
+        entries[entries.count - 1] = RaftEntry(index: LogIndex(UInt64(entries.count)), term: Term(2), content: .noOperation, size: 0)
+    }
     func holdUp() { isHeldUp = true }
     var isAnyoneHeldUp: Bool { !heldUp.isEmpty }
 
@@ -42,6 +48,7 @@ actor FakePast: PastPort {
     }
 
     func pastBeginning(before index: LogIndex) async throws(PastError) -> PastBeginning {
+        beginnings += 1
         if isHeldUp { await withCheckedContinuation { heldUp.append($0) } }
         if let failure { throw failure }
         let first = LogIndex(max(1, snapshots.first ?? 0))

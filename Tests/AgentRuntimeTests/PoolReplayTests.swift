@@ -39,6 +39,29 @@ struct PoolReplayTests {
         }
     }
 
+    @Test("a replay continues from the state of a former one")
+    func continues() async throws {
+        let past = try FakePast()
+        let replay = await replay(past)
+
+        for index: UInt64 in [5, 5, 8, 6] { #expect(await refusal(replay, from: index, through: index) == nil) }
+
+        #expect(await past.beginnings == 1)
+    }
+
+    @Test("a restored state is not used after a new master has replaced its entry")
+    func discardsReplacedState() async throws {
+        let past = try FakePast()
+        let replay = await replay(past)
+        var expected = await past.states[10]
+        expected.skip(to: LogIndex(11))
+        _ = try await replay.span(from: LogIndex(11), through: LogIndex(11))
+
+        await past.replaceLastEntry()
+
+        #expect(try await replay.span(from: LogIndex(11), through: LogIndex(11)).after.digest == expected.digest)
+    }
+
     @Test("steps have the principal, time, reason and events, without refused commands and entries outside the range")
     func tellsSteps() async throws {
         let past = try FakePast(snapshots: [2])

@@ -24,6 +24,8 @@ def test_the_whole_way(browser, pool):
     status = page.locator(".state .now .status")
     expect(status).to_have_text("Running")
 
+    page.get_by_text("How to log in to shop01").click()
+    expect(page.get_by_text("has the accounts of that template")).to_be_visible()
     page.get_by_role("link", name="Display").click()
     expect(page.get_by_text("Connected")).to_be_visible()
     wait_for_colours(page)

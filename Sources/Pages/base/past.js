@@ -1,51 +1,62 @@
 // The pool at an earlier moment of its history.
-import { useEffect, useState } from "./preact.js";
+import { useLayoutEffect, useRef, useState } from "./preact.js";
 import { get } from "./api.js";
 import { now, PoolView } from "./pool.js";
 
-/** Moments that were read already, so that the slider goes back without a request. */
-const known = new Map();
-const MOST_KNOWN = 20;
+/** Reads all pages of a moment. With `base`, they have only the machines that differ from those of that moment. */
+async function readPages(at, base) {
+  const pages = [];
+  do {
+    const after = pages.at(-1)?.next;
+    pages.push(await get("/pool/state", { at, ...(base && { base }), ...(after && { after }) }));
+  } while (pages.at(-1).next);
+  return pages;
+}
 
-async function readMoment(index, signal) {
-  const view = new PoolView({ isPast: true });
-  view.connection = "connected";
-  for (let after; ; ) {
-    const page = await get("/pool/state", { at: index, limit: 1000, ...(after && { after }) }, signal);
-    const { servers, machines, rules, pool, time } = page;
-    view.take({
-      servers,
-      machines,
-      rules,
-      pool,
-      time,
-      index: page.index,
-      master: page.answer.master,
-      firstIndex: page.firstIndex,
-      isComplete: !page.next,
-    });
-    view.firstIndex = page.firstIndex ?? 1;
-    after = page.next;
-    if (!after) return view;
+/** Takes a view to another moment, or makes a new one. A failure leaves the view as it was. */
+async function move(shown, index) {
+  let pages;
+  try {
+    pages = await readPages(index, shown?.index);
+  } catch (problem) {
+    // The server may have deleted the moment that the view shows.
+    if (shown && problem.status === 410) return move(undefined, index);
+    throw problem;
   }
+  const view = shown ?? Object.assign(new PoolView({ isPast: true }), { connection: "connected" });
+  view.forget("servers");
+  view.forget("rules");
+  for (const { servers, machines, rules, goneMachines, pool, time, answer, firstIndex } of pages) {
+    view.take({ servers, machines, rules, gone: { machines: goneMachines }, pool, time, index, master: answer.master, isComplete: true });
+    view.firstIndex = firstIndex ?? 1;
+  }
+  return view;
 }
 
 /** The state to show: the live one without an index. The former picture stays until the next one is there. */
 export function useMoment(index) {
   const [state, set] = useState({ view: now });
-  useEffect(() => {
-    if (!index) return set({ view: now });
-    if (known.has(index)) return set({ view: known.get(index) });
-    const controller = new AbortController();
-    readMoment(index, controller.signal).then(
-      (view) => {
-        known.set(index, view);
-        if (known.size > MOST_KNOWN) known.delete(known.keys().next().value);
-        set({ view });
-      },
-      (problem) => problem.name !== "AbortError" && set((old) => ({ ...old, problem })),
-    );
-    return () => controller.abort();
+  const own = useRef({}).current;
+  own.wanted = index;
+  // A server restores one moment at a time. So a slider that moves skips the moments that it passes during a request.
+  const follow = async () => {
+    own.isReading = true;
+    for (let read; own.wanted && own.wanted !== read; ) {
+      read = own.wanted;
+      try {
+        own.view = await move(own.view, read);
+        if (own.wanted) set({ view: own.view });
+      } catch (problem) {
+        if (own.wanted === read) set((old) => ({ ...old, problem }));
+      }
+    }
+    own.isReading = false;
+    // The account may have other rights at its next look at the history.
+    if (!own.wanted) own.view = undefined;
+  };
+  useLayoutEffect(() => {
+    if (!index) set((old) => (old.view === now && !old.problem ? old : { view: now }));
+    if (!own.isReading) follow();
   }, [index]);
   return index ? state : { view: now };
 }

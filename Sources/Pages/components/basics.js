@@ -1,5 +1,5 @@
 // Small parts that many screens use.
-import { html, useEffect, useRef, useState } from "../base/preact.js";
+import { html, useEffect, useLayoutEffect, useRef, useState } from "../base/preact.js";
 import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { fullMoment, moment } from "../base/words.js";
@@ -207,11 +207,12 @@ export function useReading(read, question, version = 0) {
     own.controller?.abort();
     Object.assign(own, { controller: undefined, timer: undefined });
   };
-  useEffect(() => {
+  // The request leaves before the browser draws, so both take their time at once.
+  useLayoutEffect(() => {
     run();
     return stop;
   }, [question]);
-  useEffect(again, [version]);
+  useLayoutEffect(again, [version]);
   return state;
 }
 

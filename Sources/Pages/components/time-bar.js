@@ -12,14 +12,15 @@ export function TimeBar() {
   const at = Number(readRoute().query.get("at"));
   if (!at) return null;
   const first = view.firstIndex ?? 1;
+  const isShown = view.isPast && view.index === at;
   const move = (index) => setQuery({ at: String(Math.max(first, Math.min(now.index, index))) });
   return html`
-    <section class="time-bar" aria-label="Moment in time">
+    <section class="time-bar" aria-label="Moment in time" aria-busy=${!isShown}>
       <${Icon} name="history" />
       <p>
         <strong>${view.time ? fullMoment(view.time) : "An earlier moment"}</strong>
         <span>
-          Entry ${at} of ${now.index}. You can look, but not change.
+          ${isShown ? `Entry ${at} of ${now.index}. You can look, but not change.` : `Entry ${at} of ${now.index} is not shown yet.`}
         </span>
       </p>
       <${IconButton} icon="back" label="One entry earlier" onClick=${() => move(at - 1)} />

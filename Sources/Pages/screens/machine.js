@@ -41,7 +41,25 @@ function Unknown({ machine, view }) {
   `;
 }
 
-function StatusCard({ machine, detail, view }) {
+/** The pool knows neither the accounts of a guest nor its address, so the page can only say where to find them. */
+const LoginHelp = ({ machine }) => html`
+  <details class="login-help">
+    <summary>How to log in to ${machine.name}</summary>
+    <ul>
+      <li>In the browser: choose <b>Display</b> for the screen of the machine, or <b>Console</b> for its text terminal.</li>
+      <li>
+        Use a name and a password of the system inside the machine. Your password for this page does not work there. A machine from a
+        template has the accounts of that template.
+      </li>
+      <li>
+        If you entered an SSH key for the first start, run <code>ssh USER@ADDRESS</code>. USER is the default user of the template, such as
+        debian. Most systems print their address on the console when they start.
+      </li>
+    </ul>
+  </details>
+`;
+
+function StatusCard({ machine, detail, view, canAct }) {
   const asked = requestOf(machine);
   const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
   const isWorking = task && (task.status === "running" || task.status === "waiting");
@@ -82,6 +100,7 @@ function StatusCard({ machine, detail, view }) {
           ["Memory image", detail?.image && (detail.image.sharedRoot ?? `on ${detail.image.server}`)],
         ]}
       />
+      ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
     </section>
   `;
 }
@@ -232,7 +251,7 @@ export function MachineScreen({ name }) {
         <${Menu} label="More actions" items=${menu} />
       `}
     <//>
-    <${StatusCard} machine=${machine} detail=${detail} view=${view} />
+    <${StatusCard} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
     <${Tabs} label=${`About ${name}`} tabs=${tabs} machine=${machine} detail=${detail} view=${view} canAct=${canAct && !isOff} />
     <${Dialogs} shown=${dialog} machine=${machine} view=${view} onClose=${() => open(null)} />
   `;

@@ -1,5 +1,5 @@
 // A new machine. While you type, the picture shows where it would run.
-import { html, useEffect, useState } from "../base/preact.js";
+import { html, useState } from "../base/preact.js";
 import { act } from "../base/actions.js";
 import { part, request } from "../base/api.js";
 import { useDraft } from "../base/draft.js";
@@ -8,7 +8,7 @@ import { go, readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
 import { writeConfig } from "../base/vm-config.js";
 import { size } from "../base/words.js";
-import { Card, Heading, ProblemBox } from "../components/basics.js";
+import { Card, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
 import { TemplateForm } from "./new-from-template.js";
@@ -20,25 +20,11 @@ const TYPES = [
   ["pv", "PV: an older Linux"],
 ];
 
-/** Asks where a machine with this vm.cfg would start, shortly after the last key. */
+/** Asks where a machine with this vm.cfg would start. */
 function usePlacement(configuration, index) {
-  const [state, set] = useState({});
-  useEffect(() => {
-    const controller = new AbortController();
-    const timer = setTimeout(
-      () =>
-        request("POST", "/explain", { body: { configuration }, signal: controller.signal }).then(
-          (explanation) => set({ explanation }),
-          (problem) => problem.name !== "AbortError" && set({ problem }),
-        ),
-      60,
-    );
-    return () => {
-      clearTimeout(timer);
-      controller.abort();
-    };
-  }, [configuration, index]);
-  return state;
+  const explain = (signal) => request("POST", "/explain", { body: { configuration }, signal });
+  const { value, problem } = useReading(explain, configuration, index);
+  return problem ? { problem } : { explanation: value };
 }
 
 function Fields({ values, change, view }) {

@@ -37,7 +37,7 @@ extension PoolAPI {
         Route("POST", "/v1/pool/authority/rotate", "rotateAuthority") { service, request throws(APIRefusal) in
             try await service.rotateAuthority(request)
         },
-        Route("GET", "/v1/pool/state", "showPoolState", query: list + ["at"]) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/pool/state", "showPoolState", query: list + ["at", "base"]) { service, request throws(APIRefusal) in
             try await service.showPoolState(request)
         },
         Route("GET", "/v1/pool/diff", "showPoolDiff", query: read + ["from", "to"]) { service, request throws(APIRefusal) in

@@ -13,6 +13,10 @@ package actor PoolReplay: PoolArchive {
     private let decoder: any PoolStateDecoding
     private let mostEntries: UInt64
     private var isBusy = false
+    private var restored = RestoredStates()
+    /// Discards `restored` after its lifetime. That frees its memory, and the next replay learns where the history begins by then.
+    private var expiry: Task<Void, Never>?
+    private static let lifetime: Duration = .seconds(60)
 
     /// The greatest number of entries that one request may replay. The log between two snapshots, with the entries after the second one, is
     /// much shorter.
@@ -24,14 +28,16 @@ package actor PoolReplay: PoolArchive {
         self.mostEntries = mostEntries
     }
 
+    deinit { expiry?.cancel() }
+
     package func span(from first: LogIndex, through last: LogIndex) async throws(ArchiveRefusal) -> PoolSpan {
         precondition(first <= last, "a span from \(first) through \(last) was requested")
         guard !isBusy else { throw .busy }
         isBusy = true
         defer { isBusy = false }
-        let result: Result<PoolSpan, ArchiveRefusal>
+        let result: Result<Replay, ArchiveRefusal>
         do throws(PastError) {
-            result = try await replay(from: first, through: last)
+            result = try await replay(from: first, through: last, after: await restoredState(before: first))
         } catch {
             switch error {
             case .notKept(let kept): throw .notKept(first: kept)
@@ -39,14 +45,44 @@ package actor PoolReplay: PoolArchive {
             case .failed(let failure): throw .unreadable(message: failure.message)
             }
         }
-        return try result.get()
+        let replay = try result.get()
+        remember(replay.restored)
+        return PoolSpan(before: replay.before ?? replay.state, after: replay.state, steps: replay.steps, firstKept: replay.firstKept)
+    }
+
+    /// Returns a state of a former replay, if the log still leads to it. A server without a master also shows entries that a later master
+    /// replaces.
+    private func restoredState(before index: LogIndex) async -> RestoredState? {
+        guard let known = restored.nearest(to: index) else { return nil }
+        do throws(PastError) {
+            if try await past.pastEntries(after: known.index.previous, through: known.index).first?.term == known.term { return known }
+        } catch {
+            // The replay from a snapshot reports the error if it matters.
+        }
+        restored = RestoredStates()
+        return nil
+    }
+
+    private func remember(_ states: [RestoredState]) {
+        restored.add(states)
+        guard expiry == nil else { return }
+        expiry = Task { [weak self] in
+            do { try await Task.sleep(for: Self.lifetime) } catch { return }
+            await self?.discardStates()
+        }
+    }
+
+    private func discardStates() {
+        restored = RestoredStates()
+        expiry = nil
     }
 
     /// Runs outside the actor, so that other callers get the error `busy` at once.
     @concurrent
     private nonisolated func replay(
-        from first: LogIndex, through last: LogIndex
-    ) async throws(PastError) -> Result<PoolSpan, ArchiveRefusal> {
+        from first: LogIndex, through last: LogIndex, after known: RestoredState?
+    ) async throws(PastError) -> Result<Replay, ArchiveRefusal> {
+        if let known { return try await run(Replay(state: known.state, first: first, last: last, firstKept: known.firstKept)) }
         let beginning = try await past.pastBeginning(before: first)
         var state = PoolState()
         if let snapshot = beginning.snapshot {
@@ -57,9 +93,14 @@ package actor PoolReplay: PoolArchive {
             }
         }
         guard state.appliedIndex == beginning.snapshot?.index ?? .zero, state.appliedIndex <= first else { return .failure(Self.broken) }
-        let count = last.number - state.appliedIndex.number
+        return try await run(Replay(state: state, first: first, last: last, firstKept: beginning.first))
+    }
+
+    private nonisolated func run(_ start: Replay) async throws(PastError) -> Result<Replay, ArchiveRefusal> {
+        var replay = start
+        let last = replay.last
+        let count = last.number - replay.state.appliedIndex.number
         guard count <= mostEntries else { return .failure(.tooLong(entries: count, most: mostEntries)) }
-        var replay = Replay(state: state, first: first)
         while replay.state.appliedIndex < last {
             // The client has disconnected.
             guard !Task.isCancelled else { return .failure(.busy) }
@@ -69,8 +110,7 @@ package actor PoolReplay: PoolArchive {
                 replay.apply(entry)
             }
         }
-        return .success(
-            PoolSpan(before: replay.before ?? replay.state, after: replay.state, steps: replay.steps, firstKept: beginning.first))
+        return .success(replay)
     }
 
     private static let broken = ArchiveRefusal.unreadable(
@@ -81,12 +121,18 @@ package actor PoolReplay: PoolArchive {
 private struct Replay {
     var state: PoolState
     let first: LogIndex
+    let last: LogIndex
+    let firstKept: LogIndex
+    /// The checkpoints, and the state at the last index.
+    private(set) var restored: [RestoredState] = []
     private(set) var before: PoolState?
     private(set) var steps: [PoolStep] = []
 
-    init(state: PoolState, first: LogIndex) {
+    init(state: PoolState, first: LogIndex, last: LogIndex, firstKept: LogIndex) {
         self.state = state
         self.first = first
+        self.last = last
+        self.firstKept = firstKept
         if state.appliedIndex == first { before = state }
     }
 
@@ -99,6 +145,9 @@ private struct Replay {
             state.skip(to: entry.index)
         }
         if entry.index == first { before = state }
+        if entry.index == last || RestoredStates.checkpointDistances.contains(where: { entry.index.number + $0 == last.number }) {
+            restored.append(RestoredState(state: state, term: entry.term, firstKept: firstKept))
+        }
     }
 
     private func step(_ command: PoolEntry, at index: LogIndex) -> PoolStep {

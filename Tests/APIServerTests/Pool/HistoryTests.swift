@@ -116,6 +116,22 @@ struct HistoryTests {
         #expect(try answer.document(Answered<PoolStateDocument>.self).answer.index == index + 2)
     }
 
+    @Test("with a base, a state has only the machines that differ, forwards and backwards")
+    func omitsKnownMachines() async throws {
+        let (scene, index) = try await scene()
+        _ = try await scene.send("DELETE", "/v1/vms/web01")
+        _ = try await scene.send("PUT", "/v1/vms/web02/lock")
+        func state(_ query: String) async throws -> PoolStateDocument { try await scene.send("GET", "/v1/pool/state?\(query)").document() }
+
+        let whole = try await state("at=\(index)")
+        let (back, forward) = (try await state("at=\(index)&base=\(index + 1)"), try await state("base=\(index)"))
+
+        #expect(whole.goneMachines == nil)
+        #expect(back.machines == [whole.machines[0]] && back.goneMachines == [] && back.servers == whole.servers)
+        #expect(forward.machines.map(\.name) == ["web02"] && forward.goneMachines == [whole.machines[0].id])
+        #expect(try await scene.send("GET", "/v1/pool/state?base=999").status == 404)
+    }
+
     @Test("a diff has the changed objects, their fields before and after, and the log entries")
     func diff() async throws {
         let (scene, index) = try await scene(isShared: true)

@@ -10,11 +10,13 @@ package struct PoolStateDocument: PagedDocument, Hashable {
     package var servers: [ServerDocument]
     /// Ordered by name, without their vm.cfg.
     package var machines: [MachineDocument]
+    /// The ids of the machines that only the state `base` has; absent without `base`.
+    package var goneMachines: [UInt64]?
     /// The rules, ordered by name.
     package var rules: [RuleDocument]
     /// The tags of all virtual machines, ordered by machine name and key.
     package var tags: [MachineTagDocument]
-    /// The number of tags on all pages together.
+    /// The number of tags in the whole state.
     package var tagCount: Int
     /// The number of rules on all pages together.
     package var ruleCount: Int

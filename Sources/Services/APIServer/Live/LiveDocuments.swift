@@ -117,7 +117,7 @@ struct LiveDocuments: Sendable {
 }
 
 /// The facts about other objects that the documents of machines and volumes repeat. If one changes, all documents are compared.
-private struct LiveSurroundings: Equatable, Sendable {
+struct LiveSurroundings: Equatable, Sendable {
     private let reachable: [ServerID: Bool]
     private let groups: [GroupID: GroupName]
     private let repositories: [RepositoryID: RepositoryName]
@@ -126,12 +126,17 @@ private struct LiveSurroundings: Equatable, Sendable {
     private var owners: [AccountID: String] = [:]
 
     init(_ state: PoolView) {
+        self.init(withoutOwners: state)
+        for owner in state.machines.compactMap(\.owner) { add(owner, state) }
+        for owner in state.volumes.compactMap(\.owner) { add(owner, state) }
+    }
+
+    /// Takes little time, because it looks at no machine.
+    init(withoutOwners state: PoolView) {
         reachable = Dictionary(uniqueKeysWithValues: state.activeServers.map { ($0.id, $0.isReachable && $0.isSessionOpen) })
         groups = state.groups.mapValues(\.name)
         repositories = Dictionary(uniqueKeysWithValues: state.repositories.map { ($0.id, $0.name) })
         templates = Dictionary(uniqueKeysWithValues: state.templates.map { ($0.id, $0.changedAt) })
-        for owner in state.machines.compactMap(\.owner) { add(owner, state) }
-        for owner in state.volumes.compactMap(\.owner) { add(owner, state) }
     }
 
     private mutating func add(_ owner: AccountID, _ state: PoolView) {

@@ -47,7 +47,8 @@ extension OpenAPIDocument {
         "showPoolState": """
         The current state, or the state at the index `at`. The answering server keeps former states back to `firstIndex`. An older index \
         gets 410 with the first available index, and an index beyond the end of the log gets 404. All pages show the same index: send \
-        `next` as `after`.
+        `next` as `after`. With `base`, the pages have only the virtual machines that differ from that state, and their tags. \
+        `goneMachines` then has the ids of the machines that only that state has. Send `base` with each page.
         """,
         "showPoolDiff": """
         For each object: its fields before and after, and the log entries that changed it, with their time, originator and reason. Lists \

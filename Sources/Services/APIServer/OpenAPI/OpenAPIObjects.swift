@@ -334,7 +334,7 @@ extension OpenAPIDocument {
                 Property("index", .integer), Property("time", .time), .optional("firstIndex", .integer), Property("pool", .named("Pool")),
                 Property("servers", .list(.named("Server"))), Property("machines", .list(.named("Machine"))),
                 Property("rules", .list(.named("Rule"))), Property("tags", .list(.named("MachineTag"))),
-                Property("tagCount", .integer), Property("ruleCount", .integer), next,
+                Property("tagCount", .integer), Property("ruleCount", .integer), .optional("goneMachines", .list(.integer)), next,
             ]),
         OpenAPIObject(
             "MachineTag", "A tag and its virtual machine.",

@@ -42,6 +42,7 @@ extension OpenAPIDocument {
             "The pool with its servers, virtual machines, rules and tags, now or at an earlier index of its log.",
             query: [
                 ("at", "the log index; default: the current state"),
+                ("base", "an index that you have read with `at`; the answer omits the virtual machines that are the same there"),
                 (
                     "limit",
                     "the maximum number of elements; default: \(APILimits.stateElements). An answer also ends after about 4 MiB"

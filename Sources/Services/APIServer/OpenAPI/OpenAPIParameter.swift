@@ -90,7 +90,7 @@ struct OpenAPIParameter: Sendable {
 
     /// The parameters that mean the same in all queries.
     private static let querySchemas: [String: OpenAPISchema] = [
-        "at": .whole(1...Int.max), "from": .whole(1...Int.max), "to": .whole(1...Int.max),
+        "at": .whole(1...Int.max), "base": .whole(1...Int.max), "from": .whole(1...Int.max), "to": .whole(1...Int.max),
         "consistency": .form(.word("linearizable", "stale")), "dryRun": .form(.word("false", "true")),
         "force": .form(.word("false", "true")), "disks": .form(.word("false", "true")), "repository": .form(.repositoryName),
         "vm": .form(.machineName),

@@ -17,12 +17,17 @@ extension PoolAPI {
             throw APIRefusal(
                 .badRequest, cause: "The value of `after` belongs to index \(after.index), but `at` is \(asked).", cure: "Omit `at`.")
         }
+        var base: PoolView?
+        if let index = try Self.index("base", of: request) {
+            try Self.require(index, upTo: state.appliedIndex)
+            base = try await span(from: index, through: index, seenBy: try await reader(of: request).sight).after
+        }
         guard let index = page.after?.index ?? asked, asked != nil || index != state.appliedIndex else {
-            return reply(try PoolStateDocument(state, page, master: master, firstKept: nil), present, consistency)
+            return reply(try PoolStateDocument(state, page, base: base, master: master, firstKept: nil), present, consistency)
         }
         try Self.require(index, upTo: state.appliedIndex)
         let span = try await span(from: index, through: index, seenBy: try await reader(of: request).sight)
-        return reply(try PoolStateDocument(span.after, page, master: nil, firstKept: span.firstKept), present, consistency)
+        return reply(try PoolStateDocument(span.after, page, base: base, master: nil, firstKept: span.firstKept), present, consistency)
     }
 
     /// Shows the changes between two indexes, with originators and reasons.

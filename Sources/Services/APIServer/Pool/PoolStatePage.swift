@@ -88,15 +88,16 @@ private struct PoolStateParts {
     /// The cursor for the following page; nil on the last page.
     var next: String? { isFull ? last?.text : nil }
 
-    init(_ state: PoolView, _ page: PoolStatePage, master: ServerID?) throws(APIRefusal) {
+    /// - Parameter shown: the virtual machines of all pages, ordered by name.
+    init(_ state: PoolView, _ shown: [VirtualMachine], _ page: PoolStatePage, master: ServerID?) throws(APIRefusal) {
         self.page = page
         index = state.appliedIndex
         for section in PoolStateSection.allCases where !isFull && section >= page.after?.section ?? .server {
             switch section {
             case .server: try addServers(state, master)
-            case .vm: try addMachines(state)
+            case .vm: try addMachines(shown, state)
             case .rule: try addRules(state)
-            case .tag: addTags(state)
+            case .tag: addTags(of: shown)
             }
         }
     }
@@ -109,8 +110,8 @@ private struct PoolStateParts {
         }
     }
 
-    private mutating func addMachines(_ state: PoolView) throws(APIRefusal) {
-        for machine in state.machinesInOrder where isWanted(.vm, machine.name.text) {
+    private mutating func addMachines(_ shown: [VirtualMachine], _ state: PoolView) throws(APIRefusal) {
+        for machine in shown where isWanted(.vm, machine.name.text) {
             let document = MachineDocument(machine, state, isComplete: false)
             guard admit(.vm, machine.name.text, bytes: try Self.size(of: document)) else { return }
             machines.append(document)
@@ -125,8 +126,8 @@ private struct PoolStateParts {
         }
     }
 
-    private mutating func addTags(_ state: PoolView) {
-        for machine in state.machinesInOrder where !machine.tags.isEmpty {
+    private mutating func addTags(of shown: [VirtualMachine]) {
+        for machine in shown where !machine.tags.isEmpty {
             let name = machine.name.text
             // Machines before the cursor are skipped without a look at their tags.
             if let after = page.after, after.section == .tag, after.name != name, !after.isBefore(.tag, name) { continue }
@@ -173,15 +174,53 @@ private struct PoolStateParts {
 }
 
 extension PoolStateDocument {
-    init(_ state: PoolView, _ page: PoolStatePage, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
+    /// - Parameter base: a state that the client has. The document omits the machines that are the same there.
+    init(_ state: PoolView, _ page: PoolStatePage, base: PoolView?, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
         guard let pool = state.pool else {
             throw APIRefusal(
                 .notFound, cause: "The pool did not exist yet at index \(state.appliedIndex).", cure: "Request a later index.")
         }
-        let parts = try PoolStateParts(state, page, master: master)
+        let changes = base.map { MachineChanges(from: $0, to: state) }
+        let parts = try PoolStateParts(state, changes?.changed ?? state.machinesInOrder, page, master: master)
         self.init(
             index: state.appliedIndex.number, time: APITime(state.poolTime), firstIndex: firstKept?.number,
             pool: PoolDocument(state, pool), servers: parts.servers, machines: parts.machines, rules: parts.rules, tags: parts.tags,
-            tagCount: state.machines.reduce(0) { $0 + $1.tags.count }, ruleCount: state.rules.count, next: parts.next)
+            tagCount: state.tagCount, ruleCount: state.rules.count, next: parts.next)
+        goneMachines = changes?.gone.map(\.number)
+    }
+}
+
+/// The virtual machines that differ between two states. Either state can be the older one.
+private struct MachineChanges {
+    /// Ordered by name.
+    private(set) var changed: [VirtualMachine] = []
+    let gone: [VirtualMachineID]
+
+    init(from base: PoolView, to state: PoolView) {
+        // A document also repeats facts about other objects, as in `LiveDocuments`.
+        let isElsewhere = LiveSurroundings(withoutOwners: base) != LiveSurroundings(withoutOwners: state)
+        var renamed: [AccountID: Bool] = [:]
+        func isRenamed(_ owner: AccountID) -> Bool {
+            if let known = renamed[owner] { return known }
+            let differs = base.ownerName(owner) != state.ownerName(owner)
+            renamed[owner] = differs
+            return differs
+        }
+        var common = 0
+        for machine in state.machines {
+            guard let former = base.machine(machine.id) else {
+                changed.append(machine)
+                continue
+            }
+            common += 1
+            if former.changedAt == machine.changedAt {
+                guard isElsewhere || machine.awaitedStart != nil || machine.owner.map(isRenamed) == true,
+                    MachineDocument(former, base, isComplete: false) != MachineDocument(machine, state, isComplete: false)
+                else { continue }
+            }
+            changed.append(machine)
+        }
+        changed.sort { $0.name < $1.name }
+        gone = common == base.machineCount ? [] : base.machines.map(\.id).filter { state.machine($0) == nil }.sorted()
     }
 }

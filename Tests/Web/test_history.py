@@ -1,0 +1,41 @@
+"""The time slider, against a real pool."""
+from playwright.sync_api import expect
+
+
+def test_the_slider_shows_the_machines_of_each_moment(tab, pool):
+    screen = tab()
+    page = screen.open("vms")
+    index = lambda: page.request.get(f"{pool.address}v1/pool").json()["answer"]["index"]
+    before = index()
+    pool.run("vm", "create", "moment-a", "--memory", "64M")
+    created = index()
+    pool.run("vm", "rename", "moment-a", "moment-b")
+    renamed = index()
+    pool.run("vm", "rm", "moment-b", "--yes")
+    deleted = index()
+    screen.open(f"vms?q=moment&at={created}")
+    page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
+
+    for at, names in [(renamed, ["moment-b"]), (before, []), (created, ["moment-a"]), (deleted, []), (renamed, ["moment-b"])]:
+        page.get_by_label("Entry of the log").fill(str(at))
+        expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text(f"Entry {at} of")
+        expect(page.locator(".rows-body .cell-name")).to_have_text(names)
+    screen.check()
+
+
+def test_a_slider_that_moves_sends_one_request_at_a_time(tab):
+    """A server refuses a second request for its history."""
+    screen = tab()
+    page = screen.open("vms?at=21")
+    page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
+    held = []
+    page.route("**/v1/pool/state?*", lambda route: route.continue_() if "at=12" in route.request.url else held.append(route))
+
+    for at in (20, 18, 15, 12):
+        page.get_by_label("Entry of the log").fill(str(at))
+    expect(page.locator(".time-bar")).to_contain_text("is not shown yet")
+    held[0].continue_()
+
+    expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text("Entry 12 of")
+    assert len(held) == 1
+    screen.check()
