@@ -6,9 +6,11 @@ SHELL := /bin/bash
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
+# Debug builds are faster without the information for a debugger. DEBUG_INFO=dwarf adds it.
+DEBUG_INFO ?= none
 OVM := .build/release/ovm
 # `--build-tests` would also compile the C++ sources of protoc, which nothing here uses.
-BUILD_TESTS = swift build --product ovmPackageTests $(OPTIONS) $(TEST_OPTIONS)
+BUILD_TESTS = swift build --product ovmPackageTests $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 PREFIX ?= /usr/local
 DEMO_DIR ?= $(HOME)/.cache/ovm-demo
 
@@ -22,8 +24,8 @@ deps: ## Install missing Debian packages (as root), or print their names
 pages-if-possible: deps
 	@$(MAKE) --no-print-directory pages || echo "The libraries of the web UI cannot be fetched, so the program has none. Try again later: make pages"
 
-build: deps pages-if-possible ## Build for debugging, and check the imports of all modules
-	swift build $(OPTIONS)
+build: deps pages-if-possible ## Build as for the tests, and check the imports of all modules (DEBUG_INFO=dwarf: for a debugger)
+	swift build $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
 release: deps pages-if-possible ## Build for release
 	swift build -c release --product ovm $(OPTIONS)
@@ -65,10 +67,11 @@ test-xen-hvm: release ## Test an HVM machine on real Xen (RESTRICTED=0 PICTURE=h
 	Tests/XenLab/build-image.sh
 	Tests/XenLab/hvm.sh $(OVM) $(or $(PICTURE),.build/hvm-screen.png)
 
-test-storage: release ## Test the storage on a real LVM thin pool and on NFS 4.2, in an emulated server
+test-storage: release ## Test the storage on a real LVM thin pool, on NFS 4.2 and on a SAN, in emulated servers
 	Deploy/install-packages.sh laboratory
 	Tests/XenLab/build-image.sh
 	Tests/XenLab/storage.sh $(OVM)
+	Tests/XenLab/san.sh $(OVM)
 
 demo: release ## Run a pool of real agents on this machine, until Ctrl-C
 	$(OVM) pool demo --dir "$(DEMO_DIR)"
@@ -76,11 +79,11 @@ demo: release ## Run a pool of real agents on this machine, until Ctrl-C
 demo-once: release ## Run the steps of the demo once; exit status 0 if all succeed
 	$(OVM) pool demo --dir "$(DEMO_DIR)" --once
 
-bench: release ## Measure writes, reads, 20 failovers, the delay that hostile clients cause, the storage and the web UI, with three agents
+bench: release ## Measure writes, reads, 50 failovers, the delay that hostile clients cause, the storage and the web UI, with three agents
 	Deploy/install-packages.sh benchmarks
 	Tests/Benchmarks/bench.py $(OVM) --json .build/bench.json
 	Tests/Benchmarks/placement.py --json .build/bench-placement.json
-	Tests/Benchmarks/failover.sh $(OVM) 20
+	Tests/Benchmarks/failover.sh $(OVM) 50
 	Tests/Benchmarks/hostile-clients.sh $(OVM)
 	Tests/Benchmarks/storage.py $(OVM) --json .build/bench-storage.json
 	@$(MAKE) --no-print-directory deps-web

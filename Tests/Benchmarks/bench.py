@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """Measures a pool of three real agents over HTTPS on loopback.
 
-usage: bench.py OVM [--peers] [--seconds 4] [--repeats 3] [--json FILE]
+usage: bench.py OVM [--peers] [--seconds 4] [--repeats 5] [--json FILE]
 
 --peers also measures three etcd servers. Each case runs with ovm and then with etcd. Needs wrk, and etcd for --peers.
 Prints a table, and writes it as JSON with --json. The column "others" shows how many cores other programs used. If this is not near 0,
 measure again.
 """
-import argparse, json, os, re, shutil, signal, ssl, statistics, subprocess, sys, tempfile, time, urllib.error, urllib.request
+import argparse, http.client, json, os, re, shutil, signal, ssl, statistics, subprocess, sys, tempfile, threading, time, urllib.error, urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -85,9 +85,9 @@ class Pool(System):
         self.ask("POST", "/v1/vms", {"configuration": "name = 'bench'\nmemory = 64\n"})
 
     def restart(self, server):
-        """Restarts the agent with a very high limit on requests. Otherwise the limit would be measured."""
+        """Restarts the agent with very high limits on requests and on storage work. Otherwise the limits would be measured."""
         file = server["data"] + "/agent.json"
-        settings = json.load(open(file)) | {"requestsPerSecond": 1_000_000}
+        settings = json.load(open(file)) | {"requestsPerSecond": 1_000_000, "storageMebibytesPerSecond": 1_000_000}
         json.dump(settings, open(file, "w"))
         os.kill(server["pid"], signal.SIGTERM)
         wait("an agent to end", lambda: self.has_ended(server["pid"]))
@@ -125,6 +125,48 @@ class Pool(System):
     def stop(self):
         super().stop()
         subprocess.run([self.program, "pool", "demo", "--dir", self.folder, "--stop"], stdout=subprocess.DEVNULL)
+
+
+class Client:
+    """Sends requests on one connection."""
+
+    def __init__(self, pool):
+        self.pool, self.connection = pool, None
+
+    def send(self, method, path, document=None):
+        if self.connection is None:
+            host = self.pool.url(False).removeprefix("https://")
+            self.connection = http.client.HTTPSConnection(host, context=self.pool.context, timeout=30)
+        head = {"Authorization": f"Bearer {self.pool.token}", "Content-Type": "application/json"}
+        self.connection.request(method, path, document and json.dumps(document), head)
+        answer = self.connection.getresponse()
+        text = answer.read()
+        if answer.status >= 300:
+            # Python ends only this thread, and prints the error.
+            raise RuntimeError(f"{method} {path}: {text.decode()}")
+        return json.loads(text)
+
+    def close(self):
+        if self.connection:
+            self.connection.close()
+
+
+def fill(pool, total):
+    """Creates machines until the pool has so many. Returns the number of new ones."""
+    machines = total - pool.ask("GET", "/v1/pool")["machines"]["total"]
+
+    def create(numbers):
+        client = Client(pool)
+        for number in numbers:
+            kind = ("web", "db", "app", "build")[number % 4]
+            client.send("POST", "/v1/vms", {"configuration": f"name = '{kind}{number:05}'\nmemory = 64\n"})
+
+    threads = [threading.Thread(target=create, args=(range(start, machines, 8),)) for start in range(8)]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    return machines
 
 
 class Etcd(System):
@@ -199,6 +241,27 @@ def measure(systems, options):
     return rows
 
 
+def measure_growth(program, folder, options):
+    """Returns the rate of writes with 10,000 machines, as a share of that with 10. Two new pools take turns."""
+    pools = []
+    try:
+        for machines in (10, 10_000):
+            pools.append(Pool(program, tempfile.mkdtemp(dir=folder)))
+            fill(pools[-1], machines)
+        turns = [[run(pool, "put", 64, False, options.seconds)["rate"] for pool in pools] for _ in range(options.repeats)]
+        return sum(large for _, large in turns) / sum(small for small, _ in turns)
+    finally:
+        for pool in pools:
+            pool.stop()
+
+
+def measure_simulation(program):
+    """Returns the simulated seconds for each second of processor time."""
+    text = subprocess.check_output([program, "simulate", "--seeds", "1..30", "--servers", "5", "--seconds", "30"], text=True)
+    simulated, used = re.search(r"(\d+) s simulated, ([\d.]+) s of processor time", text).groups()
+    return int(simulated) / float(used)
+
+
 def show(rows, memory, has_peers):
     print(f"{'':<50} {'system':<6} {'per second':>10} {'p50 ms':>8} {'p99 ms':>8} {'CPU µs':>7} {'others':>6}" + ("  to etcd" if has_peers else ""))
     etcd = {row["case"]: row["rate"] for row in rows if row["system"] == "etcd"}
@@ -216,12 +279,13 @@ def main():
     parser.add_argument("program")
     parser.add_argument("--peers", action="store_true")
     parser.add_argument("--seconds", type=int, default=4)
-    parser.add_argument("--repeats", type=int, default=3)
+    parser.add_argument("--repeats", type=int, default=5)
     parser.add_argument("--json")
     options = parser.parse_args()
+    program = os.path.abspath(options.program)
     folder, systems = tempfile.mkdtemp(prefix="ovm-bench-"), []
     try:
-        systems.append(Pool(os.path.abspath(options.program), folder))
+        systems.append(Pool(program, folder))
         if options.peers:
             systems.append(Etcd(folder))
         rows = measure(systems, options)
@@ -229,8 +293,13 @@ def main():
         memory = {system.name: {"mebibytes": [resident_mebibytes(pid) for pid in system.pids()], "writes": int(writes[system.name] * options.repeats)}
                   for system in systems}
         show(rows, memory, options.peers)
+        while systems:
+            systems.pop().stop()
+        growth, simulation = measure_growth(program, folder, options), measure_simulation(program)
+        print(f"ovm: with 10,000 machines, {growth:.2f} times as many writes as with 10")
+        print(f"ovm simulate, 5 servers: {simulation:.0f} simulated seconds for each second of processor time")
         if options.json:
-            json.dump({"cases": rows, "memory": memory}, open(options.json, "w"), indent=2)
+            json.dump({"cases": rows, "memory": memory, "growth": growth, "simulation": simulation}, open(options.json, "w"), indent=2)
     finally:
         for system in systems:
             system.stop()

@@ -6,7 +6,7 @@ usage: pages.py PROGRAM [--machines 10000] [--changes 200] [--repeats 7] [--json
 Each figure is the time from a click or a key until the next picture that shows its effect. Three agents, the browser and the client that makes the
 changes share this computer, so look at the column "others" of the other benchmarks before you compare two runs.
 """
-import argparse, http.client, json, os, re, statistics, sys, tempfile, threading, time
+import argparse, json, os, re, statistics, sys, tempfile, threading, time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -14,9 +14,11 @@ sys.path += [str(HERE), str(HERE.parent / "Web")]
 import bench  # noqa: E402
 from conftest import Screen, eventually, launch  # noqa: E402
 from playwright.sync_api import sync_playwright  # noqa: E402
+from test_screens import FOLLOW  # noqa: E402
 from test_speed import MEASURE, STEPS  # noqa: E402
 
-
+# Each client waits for its answer. A few of them would not keep the rate while the browser uses the processors.
+CHANGERS = 10
 # Playwright's own way to wait adds its scripts to the new page first, which takes longer than some steps. So the page itself takes the time.
 FIRST_ROW = """() => {
   const look = () => requestAnimationFrame(() =>
@@ -25,42 +27,9 @@ FIRST_ROW = """() => {
 }"""
 
 
-class Client:
-    """Sends requests on one connection."""
-
-    def __init__(self, pool):
-        self.pool, self.connection = pool, None
-
-    def send(self, method, path, document):
-        if self.connection is None:
-            host = self.pool.url(False).removeprefix("https://")
-            self.connection = http.client.HTTPSConnection(host, context=self.pool.context, timeout=30)
-        head = {"Authorization": f"Bearer {self.pool.token}", "Content-Type": "application/json"}
-        self.connection.request(method, path, json.dumps(document), head)
-        answer = self.connection.getresponse()
-        text = answer.read()
-        if answer.status >= 300:
-            # Python ends only this thread, and prints the error.
-            raise RuntimeError(f"{method} {path}: {text.decode()}")
-
-
-def fill(pool, machines):
-    def create(numbers):
-        client = Client(pool)
-        for number in numbers:
-            kind = ("web", "db", "app", "build")[number % 4]
-            client.send("POST", "/v1/vms", {"configuration": f"name = '{kind}{number:05}'\nmemory = 64\n"})
-
-    threads = [threading.Thread(target=create, args=(range(start, machines, 8),)) for start in range(8)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-
-
 def change(pool, machines, rate, first, end):
     """Changes machines at this rate until `end` is set. Returns the number of changes."""
-    client, began, count = Client(pool), time.monotonic(), 0
+    client, began, count = bench.Client(pool), time.monotonic(), 0
     while not end.is_set():
         number = (first + count) * 7919 % machines
         kind = ("web", "db", "app", "build")[number % 4]
@@ -68,6 +37,53 @@ def change(pool, machines, rate, first, end):
         count += 1
         time.sleep(max(0, began + count / rate - time.monotonic()))
     return count
+
+
+def typed(selector, value):
+    return f"""(() => {{ const field = document.querySelector("{selector}"); field.value = "{value}";
+      field.dispatchEvent(new Event("input", {{ bubbles: true }})); }})()"""
+
+
+def has_text(selector, text):
+    return f'document.querySelector("{selector}")?.textContent.includes("{text}")'
+
+
+def clicked(selector, text):
+    return f'[...document.querySelectorAll("{selector}")].find((element) => element.textContent.includes("{text}")).click()'
+
+
+def other_screens(page, turn):
+    """Opens each screen, and yields the name, the action and the effect of its step."""
+
+    def visit(path, selector):
+        page.evaluate(FOLLOW, f"/ui/{path}")
+        page.wait_for_selector(selector, timeout=60000)
+
+    visit("settings", "[aria-label=Theme]")
+    theme = ("Dark", "Light")[turn % 2]
+    yield "theme", clicked("[aria-label=Theme] button", theme), has_text("[aria-label=Theme] [aria-pressed=true]", theme)
+    page.click(".search")
+    yield "search", typed(".palette input", "win2"), has_text("#palette-0", "win2003")
+    page.keyboard.press("Escape")
+    visit(f"vms/web{4 * turn:05}", ".card.state")
+    yield "requested state", clicked(".heading button", "Start"), "!" + has_text(".state .status", "Off")
+    visit("vms/new?from=config", "textarea")
+    for memory, text in ((900_000, "No server can start"), (64, "It would start on")):
+        yield "explain while typing", typed("textarea", f"name = 'typed'; memory = {memory}"), has_text("main", text)
+    visit("vms/web01", ".card.state")
+    yield "console text", clicked(".heading a", "Console"), has_text(".xterm-rows", "login:")
+
+
+def moments(page, pool, repeats):
+    """The same for the time slider. One pixel of it is about 20 entries."""
+    page.evaluate(FOLLOW, "/ui/vms")
+    at = pool.ask("GET", "/v1/pool")["answer"]["index"] - 1000
+    shown = lambda: has_text(".time-bar[aria-busy=false]", f"Entry {at} of")
+    yield "first earlier moment", f"({FOLLOW})('/ui/vms?at={at}')", shown()
+    for name, distance in (("time slider, back", -20), ("time slider, forward", 20), ("time slider, far", -1000)):
+        for _ in range(repeats):
+            at = max(10, at + distance)
+            yield name, typed(".time-bar input", at), shown()
 
 
 def measure(pool, options):
@@ -97,6 +113,9 @@ def measure(pool, options):
         for _ in range(options.repeats):
             for name, (act, test) in STEPS.items():
                 times[name].append(page.evaluate(MEASURE, {"act": act, "test": test.replace("10,000", total)}))
+        for steps in [*(other_screens(page, turn) for turn in range(options.repeats)), moments(page, pool, options.repeats)]:
+            for name, act, test in steps:
+                times.setdefault(name, []).append(page.evaluate(MEASURE, {"act": act, "test": test}))
         browser.close()
         return {name: {"median": round(statistics.median(found), 1), "worst": round(max(found), 1)} for name, found in times.items()}
 
@@ -112,12 +131,10 @@ def main():
     pool = bench.Pool(os.path.abspath(options.program), tempfile.mkdtemp(prefix="ovm-bench-"))
     end = threading.Event()
     try:
-        # The pool takes no more than 10,000 machines, and has some already.
-        machines = options.machines - pool.ask("GET", "/v1/pool")["machines"]["total"]
-        fill(pool, machines)
+        machines = bench.fill(pool, options.machines)
         made = []
-        changers = [threading.Thread(target=lambda first=first: made.append(change(pool, machines, options.changes / 4, first, end)))
-                    for first in range(0, machines - 3, machines // 4)]
+        changers = [threading.Thread(target=lambda first=first: made.append(change(pool, machines, options.changes / CHANGERS, first, end)))
+                    for first in (number * machines // CHANGERS for number in range(CHANGERS))]
         began = time.monotonic()
         for changer in changers:
             changer.start()

@@ -4,12 +4,12 @@
 usage: storage.py OVM [--gibibytes 10] [--mebibytes 1024] [--repeats 3] [--folder /var/tmp] [--json FILE]
 
 --gibibytes is the size of the template, and --mebibytes that of each image and upload. The repository is a new XFS file system on a loop
-device in --folder, which needs space for three templates. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
+device in --folder, which needs 52 GiB with the defaults. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
 
 All programs take turns. A result counts when it is on the disk, so `sync` follows the tools that do not wait for that. Prints a table, and
 writes it as JSON with --json.
 """
-import argparse, http.client, json, os, shutil, signal, socket, statistics, subprocess, sys, tempfile, time, urllib.parse
+import argparse, contextlib, http.client, json, os, shutil, signal, socket, statistics, subprocess, sys, tempfile, time, urllib.parse
 
 import bench
 
@@ -44,6 +44,8 @@ class FileSystem:
             file.truncate(mebibytes * MEBIBYTE)
         run("mkfs.xfs", "-q", image)
         run("mount", "-o", "loop", image, self.path)
+        # Otherwise Linux would keep each block twice, which it does not with a real disk.
+        run("losetup", "--direct-io=on", subprocess.check_output(["findmnt", "-no", "SOURCE", self.path], text=True).strip())
 
     def stop(self):
         run("umount", self.path)
@@ -98,13 +100,13 @@ class Contest:
         return self.ready(name)
 
     def ready(self, name):
-        while True:
-            volume = self.pool.ask("GET", f"/v1/volumes/{name}")
-            if volume["status"] == "ready":
-                return volume
-            if volume["status"] == "failed":
-                sys.exit(f"{name}: {volume.get('cause')}")
-            time.sleep(0.01)
+        # A new connection for each question would take a third of a processor from the work that is measured.
+        with contextlib.closing(bench.Client(self.pool)) as client:
+            while (volume := client.send("GET", f"/v1/volumes/{name}?consistency=stale"))["status"] != "ready":
+                if volume["status"] == "failed":
+                    sys.exit(f"{name}: {volume.get('cause')}")
+                time.sleep(0.02)
+        return volume
 
     # Templates
 
@@ -155,11 +157,11 @@ class Contest:
         self.volume(importFrom=package["name"])
 
     def converted(self, package, kind, is_synced):
+        """The result stays, as that of the pool does. The blocks of a deleted file would make the next run faster."""
         raw = self.other()
         run("qemu-img", "convert", "-f", kind, "-O", "raw", package["path"], raw)
         if is_synced:
             run("sync", raw)
-        return raw
 
     # Uploads
 
@@ -182,11 +184,8 @@ def seconds(work):
     """Measures one run. Data of the run before must not be on its way to the disk."""
     os.sync()
     begin = time.monotonic()
-    leftover = work()
-    took = time.monotonic() - begin
-    if leftover:
-        os.remove(leftover)
-    return took
+    work()
+    return time.monotonic() - begin
 
 
 def compare(repeats, **works):
@@ -254,7 +253,7 @@ def main():
     options.folder, started = tempfile.mkdtemp(prefix="ovm-bench-", dir=options.folder), []
     try:
         # Deleted disks stay in the bin, and so do their blocks. A tenth of the space stays free.
-        space = int((options.gibibytes * 2048 + options.mebibytes * (3 * options.repeats + 6)) * 1.1) + 512
+        space = int((options.gibibytes * 2048 + options.mebibytes * (7 * options.repeats + 6)) * 1.1) + 512
         started.append(FileSystem(options.folder, space))
         started.append(WebServer(started[0].path))
         started.append(bench.Pool(os.path.abspath(options.program), options.folder))
