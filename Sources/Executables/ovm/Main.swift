@@ -1,4 +1,5 @@
 import ArgumentParser
+import OpenSSLTransport
 
 /// The `ovm` program: agent, pool commands and client.
 @main
@@ -20,7 +21,10 @@ struct OVM: AsyncParsableCommand {
         ])
 
     /// Runs the program. Wrong usage ends with status 2, as in shells.
-    static func main() async { await runAsProgram() }
+    static func main() async {
+        OpenSSLLibrary.disableCleanupAtExit()
+        await runAsProgram()
+    }
 }
 
 /// The program's version, which `--version` prints and agents announce.
