@@ -25,7 +25,7 @@ struct DeclarationTextTests {
 
         #expect(
             text == """
-                No sign of life of server charlie since 2011-06-30 08:05:09Z. Server charlie is unreachable.
+                No sign of life from server charlie since 2011-06-30 08:05:09Z. Server charlie is unreachable.
                 After the declaration, these virtual machines can start on other servers: db01, web01.
                 The pool starts the ones that were running.
                 If server charlie is still on, they can run twice, which destroys their disks.
@@ -39,7 +39,7 @@ struct DeclarationTextTests {
 
         #expect(
             text == """
-                The pool's history has no sign of life of server charlie.
+                The pool's history has no sign of life from server charlie.
                 The agent of server charlie waits for an operator, so the server is probably on.
                 No virtual machine is placed on server charlie.
 

@@ -40,7 +40,7 @@ struct TaskLineTests {
     func saysCancelled() {
         #expect(
             TaskText.sentence(ofCancelled: task("running")) == """
-                Task 7, stop web01, is being cancelled. `ovm task watch 7` waits for its end.
+                Task 7, stop web01, is being cancelled. `ovm task watch 7` waits until it ends.
                 """)
         #expect(TaskText.sentence(ofCancelled: task("cancelled")) == "Task 7, stop web01, is cancelled.")
     }

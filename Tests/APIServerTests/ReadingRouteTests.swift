@@ -161,7 +161,8 @@ struct ServerRouteTests {
         #expect(begun.machines == expected)
         #expect(shown.machines == expected)
         #expect(listed.servers.allSatisfy { $0.machines == nil })
-        #expect(event.events.map(\.message) == ["Server beta is in maintenance: no new starts. Still there: web01, web02."])
+        #expect(
+            event.events.map(\.message) == ["Server beta is in maintenance: no new starts. Virtual machines still there: web01, web02."])
     }
 
     @Test("a start that is refused because of maintenance is accepted afterwards")

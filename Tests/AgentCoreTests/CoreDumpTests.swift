@@ -34,7 +34,7 @@ struct CoreDumpTests {
         try scene.finish("destroy") { $0.domains = [] }
 
         #expect(during.placement?.end == MachineEnd(reason: .crashed, isTooSoon: false))
-        #expect(during.status == .rebooting && during.cause.contains("Its memory is dumped on server alpha"))
+        #expect(during.status == .rebooting && during.cause.contains("Its memory is being dumped on server alpha"))
         #expect(dumped.placement?.end?.dump == .made(path: "/dump/web01.core"))
         #expect(
             try scene.machine(machine).cause.contains("The guest crashed. The guest's memory was saved to /dump/web01.core on its server."))

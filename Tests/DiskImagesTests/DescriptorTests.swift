@@ -51,7 +51,7 @@ struct DescriptorTests {
         arguments: [
             (
                 "<VirtualSystem ovf:id=\"vm\">", "<VirtualSystem/><VirtualSystem ovf:id=\"vm\">",
-                "describes several virtual machines, or none"
+                "must describe exactly one virtual machine"
             ),
             ("ovf:fileRef=\"file1\"", "ovf:fileRef=\"file1\" ovf:parentRef=\"x\"", "lists the disk vmdisk1 as a snapshot of another disk"),
             (

@@ -68,7 +68,7 @@ struct ConfigurationCommandTests {
         let documents = try scene.run("vm", "config", "check", "-o", "json", good, good)
 
         #expect(mixed.status == 1 && mixed.errors.hasPrefix("\(bad):2:10: "), "\(mixed.errors)")
-        #expect(mixed.output.contains("good.cfg:4:1: The key hap is ignored"), "\(mixed.output)")
+        #expect(mixed.output.contains("good.cfg:4:1: The key `hap` is ignored"), "\(mixed.output)")
         #expect(mixed.output.contains("web") && !mixed.output.contains("db"), "\(mixed.output)")
         #expect(documents.status == 0 && documents.errors.isEmpty)
         let texts = documents.output.replacing("}\n{", with: "}\u{0}{").split(separator: "\u{0}")

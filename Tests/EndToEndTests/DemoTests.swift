@@ -55,7 +55,7 @@ struct DemoTests {
         let ports = addresses.compactMap { $0.hasPrefix("127.0.0.1:") ? $0.split(separator: ":").last.flatMap { Int($0) } : nil }
         #expect(Set(ports).count == 6 && ports.allSatisfy { $0 < ephemeral }, "\(addresses)")
         #expect(machines.output.split(separator: "\n") == ["build-agent-3", "edge-router", "erp-db01", "web01", "win2003"])
-        #expect(again.isOneSentenceOfEach && again.errors.contains("A demonstration runs in"), "\(again.errors)")
+        #expect(again.isOneSentenceOfEach && again.errors.contains("A demo already runs in"), "\(again.errors)")
         #expect(stopped.status == 0 && stopped.output == "Stopped 6 processes.\n", "\(stopped.errors)")
         #expect(try processes().isEmpty)
     }

@@ -102,7 +102,7 @@ struct IdentityProviderTests {
         var behaviour = StandInProvider.Behaviour()
         behaviour.replies = ["/token": refused, "/device": refused]
         let expected = SignOnFailure.notConfigured(
-            cause: "The identity provider does not accept the clientID or the clientSecret in sso.json.")
+            cause: "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json.")
 
         let browser = try await failure(behaviour)
         let program = try await failure(behaviour) { _ = try await $0.port.beginDeviceLogin() }
@@ -188,7 +188,7 @@ struct IdentityProviderTests {
             Issue.record("the description was accepted")
             return
         }
-        #expect(cause.contains("another issuer"))
+        #expect(cause.contains("issuer does not match"))
     }
 
     @Test("a device login waits for the person, then gives the identity")

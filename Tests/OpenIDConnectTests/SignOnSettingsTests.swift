@@ -33,9 +33,9 @@ struct SignOnSettingsTests {
     @Test(
         "an error is named",
         arguments: [
-            ("[]", "not a JSON object"), (#"{"clientID": "ovm"}"#, "no issuer"), (#"{"issuer": "https://a.org"}"#, "no clientID"),
-            (#"{"issuer": "http://a.org", "clientID": "ovm"}"#, "issuer is not an HTTPS address"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "unknown key cleintSecret"),
+            ("[]", "not a JSON object"), (#"{"clientID": "ovm"}"#, "no `issuer`"), (#"{"issuer": "https://a.org"}"#, "no `clientID`"),
+            (#"{"issuer": "http://a.org", "clientID": "ovm"}"#, "`issuer` is not an HTTPS address"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "unknown key `cleintSecret`"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "roles": {"it": "root"}}"#, "root is not a role"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "groups": {"it": "a b"}}"#, "a b is not a valid name"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "createsAccounts": "yes"}"#, "createsAccounts has a wrong type"),

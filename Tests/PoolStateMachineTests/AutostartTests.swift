@@ -234,7 +234,7 @@ struct AutostartTests {
         #expect(room.contains("beta has 2000 MiB of memory free, 7000 MiB are needed"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")
         #expect(order == "The virtual machine starts after those with start order 1.")
-        #expect(servers == "The pool waits a short time for server gamma.")
+        #expect(servers == "Before this start, the pool waits briefly for server gamma.")
         #expect(started == "none")
     }
 

@@ -249,7 +249,7 @@ struct DeviceTests {
         let task = try hardware.begin(try hardware.change(.insertMedium, device: "hdc", disks: ["/OVS/web.img", "/OVS/cd.iso"]))
         hardware.scene.observe(hardware.id, .deviceChanged(task))
 
-        #expect(hardware.task(task)?.cause == "Drive hdc has another medium.")
+        #expect(hardware.task(task)?.cause == "Drive hdc now holds the new CD.")
         #expect(stopped.scene.apply(.changeDevice(stopped.id, try stopped.change(.ejectMedium))) == .done(.none))
     }
 

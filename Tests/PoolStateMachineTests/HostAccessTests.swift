@@ -145,7 +145,7 @@ struct HostAccessTests {
         scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users//"])))
 
         #expect(scene.state.settings.releasedPaths == ["/dev/mapper"])
-        #expect(scene.state.events.events.last?.text == "Storage /OVS/users is no longer released to users.")
+        #expect(scene.state.events.events.last?.text == "Users may no longer use /OVS/users for new disks.")
     }
 
     @Test(

@@ -112,6 +112,6 @@ struct RepositoryTests {
 
         let events = pool.scene.state.events.events.dropFirst(before)
         #expect(events.allSatisfy { $0.kind == PoolEventKind.repositoryFilling.rawValue })
-        #expect(events.map { String($0.text.prefix(23)) } == [81, 91, 40].map { "Repository main is \($0) %" })
+        #expect(events.map { String($0.text.prefix(23)) } == ["is 81 %", "is 91 %", "has eno"].map { "Repository main \($0)" })
     }
 }

@@ -238,7 +238,7 @@ struct ServerStateTests {
         #expect(empty == "Server alpha is in maintenance: no new starts. No virtual machine is left there.")
         #expect(
             scene.state.events.events.last?.text
-                == "Server alpha is in maintenance: no new starts. Still there: \(names) and 2 more.")
+                == "Server alpha is in maintenance: no new starts. Virtual machines still there: \(names) and 2 more.")
     }
 
     @Test("a server with machines cannot be removed, nor can the last server")

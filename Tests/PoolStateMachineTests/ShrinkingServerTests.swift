@@ -21,7 +21,7 @@ struct ShrinkingServerTests {
         let start = scene.apply(.startMachine(other))
 
         #expect(sentence.contains("has 2500 MiB of memory for virtual machines"), "\(sentence)")
-        #expect(sentence.contains("500 MiB of memory are missing: the virtual machines there need 3000 MiB."), "\(sentence)")
+        #expect(sentence.contains("The server is short by 500 MiB: its virtual machines need 3000 MiB."), "\(sentence)")
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == Mebibytes(500))
         #expect(scene.state.machines[running] == before)
         expectRefused(start, .noServerFits)
@@ -39,8 +39,8 @@ struct ShrinkingServerTests {
         let enough = Self.change(&scene, total: 5_000)
         let more = Self.change(&scene, total: 6_000)
 
-        #expect(less.contains("400 MiB of memory are missing"), "\(less)")
-        #expect(enough.hasSuffix("CPUs. The memory is enough again for its virtual machines, which need 3000 MiB."), "\(enough)")
+        #expect(less.contains("is short by 400 MiB"), "\(less)")
+        #expect(enough.hasSuffix("CPUs. The server has enough memory again for its virtual machines, which need 3000 MiB."), "\(enough)")
         #expect(more.hasSuffix("CPUs."), "\(more)")
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == .zero)
     }
@@ -54,8 +54,8 @@ struct ShrinkingServerTests {
         scene.open(PoolScene.one, facts: PoolScene.facts(total: 4_500))
         booted.open(PoolScene.one, boot: 2, facts: PoolScene.facts(total: 4_500))
 
-        #expect(scene.state.events.events.last?.text.contains("500 MiB of memory are missing") == true)
+        #expect(scene.state.events.events.last?.text.contains("is short by 500 MiB") == true)
         #expect(booted.state.overcommittedMemory(on: PoolScene.one) == .zero)
-        #expect(!booted.state.events.events.contains { $0.text.contains("are missing") })
+        #expect(!booted.state.events.events.contains { $0.text.contains("is short by") })
     }
 }

@@ -49,9 +49,9 @@ struct SettingsTests {
     @Test(
         "a value outside its limits is rejected with its name",
         arguments: [
-            (#"{"memory":-1}"#, "memory is not 0 to 67108864 MiB"),
-            (#"{"memory":100,"reserve":101}"#, "reserve is not between 0 and memory"),
-            (#"{"processors":0}"#, "processors must be 1 to 4096"),
+            (#"{"memory":-1}"#, "`memory` must be 0 to 67108864 MiB"),
+            (#"{"memory":100,"reserve":101}"#, "`reserve` must be between 0 and `memory`"),
+            (#"{"processors":0}"#, "`processors` must be 1 to 4096"),
             (#"{"cards":[{"name":"eth0","kilobitsPerSecond":0}],"bridges":[]}"#, "the card eth0 has an invalid speed"),
             (#"{"cards":[]}"#, "the bridge xenbr0 names a card that the server does not have"),
             (#"{"bridges":[{"name":"a","cards":[]},{"name":"a","cards":[]}]}"#, "bridges names something twice"),

@@ -121,14 +121,14 @@ struct SettingsTests {
                 "on_soft_reset = 'soft-reset'", 2, 17,
                 "The pool does not support on_soft_reset = \"soft-reset\". For this event, the pool uses `on_reboot`."
             ),
-            ("name = '12'", 2, 8, "The name 12 is a number. The xl commands take it for a domain ID."),
+            ("name = '12'", 2, 8, "The name 12 is a number. xl will mistake it for a domain ID."),
             (
                 "vif = [ 'mac=00:16:3e:00:00:01',\n 'mac=00163e000001' ]", 3, 2,
                 "Two interfaces of this domain have the MAC address 00:16:3e:00:00:01."
             ),
             (
                 "OVM_domain_type = 'xen_hvm'", 2, 19,
-                "OVM_domain_type is \"xen_hvm\", but the domain is pv. Write type = \"hvm\" if it should be hvm."
+                "`OVM_domain_type` is \"xen_hvm\", but the domain is pv. Write type = \"hvm\" if it should be hvm."
             ),
         ])
     func warned(_ line: String, _ number: Int, _ column: Int, _ message: String) throws {

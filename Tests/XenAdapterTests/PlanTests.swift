@@ -58,7 +58,7 @@ struct PlanTests {
 
         let error = #expect(throws: XenRefusal.self) { try Scene.libxl(plan) }
 
-        #expect(error?.cause == "The key cpus selects none of the 4 CPUs of this server.")
+        #expect(error?.cause == "The key `cpus` selects none of the 4 CPUs of this server.")
     }
 
     @Test("a paravirtualized machine needs a kernel, a bootloader or pvgrub")
@@ -68,7 +68,7 @@ struct PlanTests {
 
         let error = #expect(throws: XenRefusal.self) { try XenDomainPlan(nothing) }
 
-        #expect(error?.message.hasPrefix("The configuration of this pvh machine has nothing to boot. Add kernel") == true)
+        #expect(error?.message.hasPrefix("The configuration of this pvh machine has nothing to boot. Set `kernel`") == true)
         #expect(try XenDomainPlan(firmware).boot.kernel == "/usr/lib/xen-4.17/boot/pvgrub64.bin")
     }
 
@@ -112,7 +112,7 @@ struct PlanTests {
 
         #expect(plan.warnings.map(\.key) == ["pci", "pae", "localtime", "mystery", "cpus"])
         #expect(plan.warnings.map(\.line) == [3, 4, 5, 6, 7])
-        #expect(plan.warnings[1].sentence == "The key pae is ignored: it applies to hvm machines only, and this one is pv.")
+        #expect(plan.warnings[1].sentence == "The key `pae` is ignored: it applies to hvm machines only, and this one is pv.")
     }
 
     @Test("a configuration can be checked without a domain")
@@ -127,8 +127,8 @@ struct PlanTests {
         #expect(
             XenDomainPlan.warnings(for: configuration).map(\.sentence) == [
                 """
-                Xen cannot run this machine. The configuration of this pv machine has nothing to boot. Add kernel = "...", or bootloader = \
-                "pygrub" to use the kernel on the machine's disk.
+                Xen cannot run this machine. The configuration of this pv machine has nothing to boot. Set `kernel`, or add `bootloader = \
+                "pygrub"` to use the kernel on the machine's disk.
                 """
             ])
     }

@@ -66,7 +66,7 @@ print(total, \"MiB,\", facts[\"reservedMemoryMiB\"], \"of it not the pool'"'"'s;
 step "PV: created from a vm.cfg, with a warning" 'machine pv pv "ip=10.77.0.101/24 disk=xvda" "vif = [\"bridge=xenbr0\"]
 disk = [\"file:/disk/pv.img,xvda,w\"]
 maxvcpus = 2
-pci = [\"01:00.0\"]" 2>&1; grep "key pci is ignored" "$work/words"; of pv warnings | grep "key pci is ignored"'
+pci = [\"01:00.0\"]" 2>&1; grep "key .pci. is ignored" "$work/words"; of pv warnings | grep "key .pci. is ignored"'
 step "PV: started" 'pool vm start pv; becomes pv Running; in_dom0 "until_true $PATIENCE counts pv; grep -a \"GUEST up\" \$(console pv)"'
 step "PV: its NIC and its disk" 'in_dom0 "until_true $PATIENCE \"ping -c1 -W3 10.77.0.101 >/dev/null\"; until_true $PATIENCE \"head -c 64 /disk/pv.img | grep -aq count=\"; head -c 64 /disk/pv.img | head -1"'
 # The disk is a raw image, which the kernel provides through a loop device. Disks that QEMU provides have no counters.

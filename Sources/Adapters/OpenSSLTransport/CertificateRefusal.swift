@@ -54,7 +54,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .otherKey(let expected):
             """
             The server does not have the expected key (SHA-256 \(expected.hexadecimal)). \
-            If it was removed from the pool or joined again, use another server's address. Otherwise somebody may intercept the connection.
+            If that server was removed or has rejoined the pool, use another server's address. \
+            If not, somebody may be intercepting the connection.
             """
         case .unknownServer(let identity):
             """
@@ -64,7 +65,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .authorityNotPresented(let pinned):
             """
             The server did not present the certificate authority from the join token (SHA-256 of its key: \(pinned.hexadecimal)). \
-            Either the pool has replaced its authority since the token was created, or somebody intercepts the connection. \
+            Either the pool has replaced its authority since the token was created, or somebody is intercepting the connection. \
             Create a new token with `ovm pool token create`.
             """
         case .untrustedWebsite(let reason):

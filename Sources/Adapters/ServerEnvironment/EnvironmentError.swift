@@ -47,7 +47,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
         case .outdated(let path, let runs, let server):
             """
             The data directory \(path) is an old copy. It lacks data that this server has confirmed to the pool. \
-            On another server, run `ovm server remove \(server)`. Then move \(path) away on this server, and run `ovm pool join`. \
+            On another server, run `ovm server remove \(server)`. Then, on this server, rename \(path) and run `ovm pool join`. \
             If this is the pool's only server, run `rm -r \(runs)` instead, and start the agent. Changes made after the copy are lost.
             """
         case .noFreePort:

@@ -56,9 +56,9 @@ extension FactsDocument {
     /// Returns the capacity that the document describes. Checks every limit.
     func capacity() throws(DocumentFault) -> SimulatedCapacity {
         let limits = SimulatedHostLimits.self
-        guard (0...limits.memory.count).contains(memory) else { throw DocumentFault("memory is not 0 to \(limits.memory.count) MiB") }
-        guard (0...memory).contains(reserve) else { throw DocumentFault("reserve is not between 0 and memory") }
-        guard (1...limits.processors).contains(processors) else { throw DocumentFault("processors must be 1 to \(limits.processors)") }
+        guard (0...limits.memory.count).contains(memory) else { throw DocumentFault("`memory` must be 0 to \(limits.memory.count) MiB") }
+        guard (0...memory).contains(reserve) else { throw DocumentFault("`reserve` must be between 0 and `memory`") }
+        guard (1...limits.processors).contains(processors) else { throw DocumentFault("`processors` must be 1 to \(limits.processors)") }
         for (what, count) in [("cards", cards.count), ("bridges", bridges.count), ("storageRoots", storageRoots.count)] {
             guard count <= limits.listedItems else { throw DocumentFault("\(what) has more than \(limits.listedItems) items") }
         }

@@ -40,7 +40,7 @@ package struct SimulatedHostSettings: Hashable, Sendable {
             capacity = try document.facts.capacity()
             durations = try document.durations?.durations() ?? SimulatedDurations()
             sharedFolder = document.sharedFolder
-            guard sharedFolder?.hasPrefix("/") ?? true else { throw DocumentFault("sharedFolder is not an absolute path") }
+            guard sharedFolder?.hasPrefix("/") ?? true else { throw DocumentFault("`sharedFolder` is not an absolute path") }
         } catch {
             throw .badSettings(path: path, reason: error.reason)
         }

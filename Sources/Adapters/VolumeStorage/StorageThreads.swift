@@ -9,7 +9,7 @@ struct StorageThreads: Sendable {
     static let silent = StorageStop.other(
         "The storage does not answer. Check the file server and the network, then try again.")
     private static let busy = StorageStop.other(
-        "Too many tasks wait for storage that does not answer. Check the file servers and the network, then try again.")
+        "Too many tasks are waiting for storage that does not answer. Check the file servers and the network, then try again.")
 
     private let threads = CallThreads(name: "ovm.storage", most: 64, mostWaiting: 256)
 

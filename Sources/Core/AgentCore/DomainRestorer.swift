@@ -18,7 +18,7 @@ package struct DomainRestorer: Hashable, Sendable {
     /// The reason why a server may not open a session yet, and what to do.
     func obstacle(on server: ServerName) -> String {
         guard let switchOffCommand else {
-            return "The service \(name) still restores domains on server \(server). Wait until it has ended. The agent then continues."
+            return "The service \(name) is still restoring domains on server \(server). The agent continues when the service is done."
         }
         return """
             The service \(name) on server \(server) saves and restores domains without the pool. After a reboot, a virtual machine \

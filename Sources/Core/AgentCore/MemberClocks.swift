@@ -133,7 +133,7 @@ extension Agent {
                     .warning,
                     """
                     The clock of server \(server) is \(entry.proposedAt.seconds(after: time)) s ahead of the clock of this server. \
-                    Commands from server \(server) get the time of this server. Synchronize both clocks, for example with NTP.
+                    Commands from server \(server) are timestamped with this server's time. Synchronize both clocks, for example with NTP.
                     """))
         }
         return entry.proposed(at: time)

@@ -14,7 +14,7 @@ extension VirtualMachine {
         guard step.server.isHeard else { return step }
         if step.machine.isDumpAwaited {
             let place = "on server \(step.server.name)"
-            step.explain("\(end.reason.sentence) Its memory is dumped \(place) before its domain is destroyed.")
+            step.explain("\(end.reason.sentence) Its memory is being dumped \(place) before its domain is destroyed.")
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let cause = """
                 \(end.reason.sentence) Its domain is kept on server \(step.server.name), as configured. Stop the virtual machine to free \

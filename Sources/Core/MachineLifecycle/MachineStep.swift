@@ -161,7 +161,7 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                Keep server \(name) off, because the pool was started again without it. Run `ovm server declare-dead \(name)`, then \
+                Keep server \(name) off, because the pool was recovered without it. Run `ovm server declare-dead \(name)`, then \
                 `ovm server remove \(name)`. Then the server can join again with an empty data directory.
                 """
         }

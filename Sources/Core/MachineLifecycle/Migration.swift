@@ -20,7 +20,7 @@ extension VirtualMachine {
                 .machineStateForbids,
                 """
                 Other servers still have \(leftovers.count) copies of virtual machine \(name) from earlier migrations. Start the agents \
-                of these servers, which delete the copies. Then try again.
+                on those servers. They delete the copies. Then try again.
                 """)
         }
     }
@@ -35,7 +35,8 @@ extension VirtualMachine {
         step.machine.placement?.order = MachineOrder(.migrate(migration), task: task)
         let manner =
             isLive
-            ? "while it runs" : "with a pause: its server cannot migrate running \(requirements.domainType.rawValue) guests"
+            ? "while the guest keeps running"
+            : "with downtime, because server \(from) cannot live-migrate \(requirements.domainType.rawValue) guests"
         let cause = "The virtual machine migrates from server \(from) to server \(to.name), \(manner)."
         step.begin(task, .migrate, cause: cause)
         step.explain(cause, isNoted: false)
@@ -86,7 +87,7 @@ extension VirtualMachine {
     func nextStepOfSent(_ attempts: Attempts) -> NextStep {
         guard let task else { return .wait }
         guard let attempt = attempts[.send], attempt.task == task else {
-            return .report(.failed(task, cause: "The guest was suspended for the migration, but its memory was not sent."))
+            return .report(.failed(task, cause: "The migration was interrupted before all of the guest's memory was sent."))
         }
         return attempt.failure.map { .report(.failed(task, cause: $0)) } ?? .wait
     }

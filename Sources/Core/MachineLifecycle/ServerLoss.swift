@@ -19,7 +19,7 @@ extension VirtualMachine {
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
             cause: """
-                Server \(step.server.name) went silent during the \(order.action.noun), so its result is unknown. The task continues \
+                Server \(step.server.name) went silent during the \(order.action.noun), so the result is unknown. The task continues \
                 when the server is back. \(step.server.cureOfSilence)
                 """)
         return step

@@ -133,7 +133,7 @@ extension EndManner {
         switch self {
         case .ask: ""
         case .destroy: " by force"
-        case .askThenDestroy(let patience): ", by force after \(patience.components.seconds) s,"
+        case .askThenDestroy(let patience): " (by force if it has not shut down after \(patience.components.seconds) s)"
         }
     }
 }

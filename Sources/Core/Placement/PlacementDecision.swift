@@ -190,7 +190,7 @@ package enum PlacementRefusal: Hashable, Sendable {
             image.root.map { "does not have the shared storage \($0), where the memory image is" }
                 ?? "cannot read the memory image, which is on the local disk of server \(image.name)"
         case .processorDiffers(let gap, let server): Self.words(gap, server)
-        case .runsThere: "runs it already"
+        case .runsThere: "already runs the machine"
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
         case .storageNotShared(let path, let server): "does not share the storage of \(path) with server \(server)"
         case .diskElsewhere(let path, let server): "does not have the disk \(path), which exists only on server \(server)"

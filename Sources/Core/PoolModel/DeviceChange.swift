@@ -53,7 +53,7 @@ package struct DeviceOperation: Hashable, Sendable {
         switch kind {
         case .attachDisk, .attachInterface: "\(subject) is attached."
         case .detachDisk, .detachInterface: "\(subject) is detached\(isForced ? ", by force" : "")."
-        case .insertMedium: "\(subject) has another medium."
+        case .insertMedium: "\(subject) now holds the new CD."
         case .ejectMedium: "\(subject) is empty."
         }
     }

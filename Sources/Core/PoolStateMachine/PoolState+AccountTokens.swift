@@ -83,8 +83,10 @@ extension PoolState {
         changed.password = password
         // A stolen password may have opened the other sessions.
         changed.tokens.removeAll { $0.isSession && $0.number != used }
-        let words = password == nil ? "has no password any more" : "has a new password"
-        try change(changed, .accountPasswordChanged, "Account \(account.name) \(words). Its other sessions have ended.", entry)
+        let words = password == nil ? "no longer has a password" : "has a new password"
+        try change(
+            changed, .accountPasswordChanged,
+            "Account \(account.name) \(words). Its \(changed.tokens.contains { $0.isSession } ? "other " : "")sessions have ended.", entry)
     }
 
     private func checkIsActive(_ account: Account) throws(Refused) {

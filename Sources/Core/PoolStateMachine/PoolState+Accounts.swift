@@ -193,12 +193,12 @@ extension PoolState {
         guard limit.contains(identity.issuer.utf8.count), limit.contains(identity.subject.utf8.count) else {
             throw Refused(
                 .invalidValue,
-                "The identity for --sso, or the issuer in sso.json, is empty or longer than \(limit.upperBound) bytes. Correct it.")
+                "The identity for `--sso`, or the issuer in sso.json, is empty or longer than \(limit.upperBound) bytes. Correct it.")
         }
         if let other = account(withIdentity: identity) {
             throw Refused(
                 .invalidValue,
-                "Account \(other.name) has this identity. Remove it from that account first: `ovm account set \(other.name) --sso ''`.")
+                "Account \(other.name) already has this SSO identity. Remove the identity first: `ovm account set \(other.name) --sso ''`.")
         }
     }
 

@@ -51,7 +51,7 @@ extension PoolState {
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The virtual machine starts in a moment." }
-        return "The pool waits a short time for server \(first)\(missing.count > 1 ? " and \(missing.count - 1) more" : "")."
+        return "Before this start, the pool waits briefly for server \(first)\(missing.count > 1 ? " and \(missing.count - 1) more" : "")."
     }
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.

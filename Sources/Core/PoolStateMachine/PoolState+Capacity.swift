@@ -20,11 +20,11 @@ extension PoolState {
         var consequence = ""
         if missing > .zero {
             consequence = """
-                 \(missing) of memory are missing: the virtual machines there need \(reserved.memory). They keep running, but the pool \
+                 The server is short by \(missing): its virtual machines need \(reserved.memory). They keep running, but the pool \
                 starts no others there until memory is free. Virtual machines there: \(reserved.machines).
                 """
         } else if former > .zero {
-            consequence = " The memory is enough again for its virtual machines, which need \(reserved.memory)."
+            consequence = " The server has enough memory again for its virtual machines, which need \(reserved.memory)."
         }
         if let time = facts.slowWriteTime {
             consequence += " The disk of the agent is slow: a write takes \(time.wholeNanoseconds / 1_000_000) ms."

@@ -37,7 +37,7 @@ extension PoolState {
             throw Refused(
                 .machineStateForbids,
                 """
-                Virtual machine \(machine.name) is \(machine.status.rawValue), and this change of its configuration is possible only while \
+                Virtual machine \(machine.name) is \(machine.status.rawValue), but this configuration change is possible only while \
                 it is off. \(cure) \(machine.name)`.
                 """)
         }

@@ -39,7 +39,7 @@ extension PoolState {
             group.quota = quota
             note(
                 entry, .group, group.name.text, .groupChanged,
-                "Group \(group.name) has \(Self.sentence(of: quota)) now; it had \(Self.sentence(of: former.quota)).")
+                "Group \(group.name) has a new quota: \(Self.sentence(of: quota)). Previous quota: \(Self.sentence(of: former.quota)).")
         case .delete:
             try requireEmpty(group)
             groups[id] = nil

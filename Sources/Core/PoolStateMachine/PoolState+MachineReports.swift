@@ -72,11 +72,11 @@ extension PoolState {
             if case .suspended(let image) = machine.phase { image.server == server.id && image.root == nil } else { false }
         }
         guard let machine = held.first else { return }
-        let resumption = directory[server.id].isHeard ? "Resume that machine" : "Start that server again to resume the machine"
+        let resumption = directory[server.id].isHeard ? "Resume that machine" : "Bring the server back and resume that machine"
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) cannot be removed: its local disk has the memory of the suspended virtual machine \
+            Server \(server.name) cannot be removed: its local disk holds the memory image of the suspended virtual machine \
             \(machine.name)\(held.count > 1 ? " and of \(held.count - 1) more" : ""). \
             \(resumption), or discard the memory: `ovm vm stop \(machine.name) --force`.
             """)

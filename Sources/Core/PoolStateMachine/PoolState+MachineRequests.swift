@@ -177,7 +177,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                Virtual machine \(machine.name) runs, and its guest would crash with \(new.memory) of memory. \
+                Virtual machine \(machine.name) is running, and its guest would crash with only \(new.memory) of memory. \
                 Choose at least \(PoolLimits.runningMebibytes) MiB.
                 """)
         }
@@ -229,7 +229,7 @@ extension PoolState {
         throw Refused(
             .forceNeeded,
             """
-            Virtual machine \(machine.name) runs with \(present) of memory, and \(memory) is less than half of that. \
+            Virtual machine \(machine.name) runs with \(present) of memory, and \(memory) is less than half of that. The guest may crash. \
             If this is intended, use force: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
             """)
     }

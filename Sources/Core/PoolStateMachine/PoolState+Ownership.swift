@@ -15,7 +15,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            Account \(account.name) has several groups: \(names(of: account.groups)). Choose one of them: \
+            Account \(account.name) is in several groups: \(names(of: account.groups)). Choose one of them: \
             `\(command) --group \(names(of: [first]))`.
             """)
     }
@@ -78,7 +78,7 @@ extension PoolState {
             Refused(
                 .quotaExceeded,
                 """
-                Group \(group.name) can use \(limit), and its running virtual machines use \(used). \(machine.name) needs \(needed). \
+                Group \(group.name) has a quota of \(limit). Its running virtual machines use \(used). \(machine.name) needs \(needed). \
                 Stop another virtual machine of the group, or ask an administrator for a larger quota: \
                 `ovm group set \(group.name) \(option)`.
                 """)

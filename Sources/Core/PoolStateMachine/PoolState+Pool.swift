@@ -40,8 +40,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .poolRecovered,
             """
-            The pool was started again on server \(servers[survivor]?.name.text ?? "\(survivor)"), without \(told). Changes that only the \
-            other servers had are lost.
+            The pool was recovered on server \(servers[survivor]?.name.text ?? "\(survivor)"), without \(told). Changes stored only on \
+            the other servers are lost.
             """)
         for server in left {
             servers[server.id]?.leaveOut()
@@ -110,7 +110,7 @@ extension PoolState {
         if let folder = change.releasedPaths.map({ StoragePath.normalized($0) }).first(where: Self.systemFolders.contains) {
             throw Refused(
                 .invalidValue,
-                "The folder \(folder) has files of the server's operating system. Release a folder that has only the disks of users.")
+                "The folder \(folder) contains operating system files. Release a folder that contains only users' disks.")
         }
         let count = change.releasedPaths.count + change.unreleasedPaths.count
         let present = Self.paths(settings.releasedPaths, adding: change.releasedPaths, removing: change.unreleasedPaths)
@@ -150,7 +150,7 @@ extension PoolState {
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append("A lost voting server is replaced after \(now) s now; the time was \(before) s.")
+            texts.append("A lost voting server is now replaced after \(now) s, instead of \(before) s.")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is shared by all servers now.")
@@ -159,10 +159,10 @@ extension PoolState {
             texts.append("Storage \(PoolLimits.bounded(path)) is no longer shared by all servers.")
         }
         for path in settings.releasedPaths where !former.releasedPaths.contains(path) {
-            texts.append("Storage \(PoolLimits.bounded(path)) is released to users now.")
+            texts.append("Users may now use \(PoolLimits.bounded(path)) for disks.")
         }
         for path in former.releasedPaths where !settings.releasedPaths.contains(path) {
-            texts.append("Storage \(PoolLimits.bounded(path)) is no longer released to users.")
+            texts.append("Users may no longer use \(PoolLimits.bounded(path)) for new disks.")
         }
         for text in texts { note(entry, .pool, pool?.name ?? "", .settingChanged, text) }
     }

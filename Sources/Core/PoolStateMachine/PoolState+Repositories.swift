@@ -63,7 +63,7 @@ extension PoolState {
         let server = try definition.server.map { (reference) throws(Refused) in try activeServer(try number(of: reference)) }
         if let server, !server.roles.contains(.utility) {
             throw Refused(
-                .invalidValue, "Server \(server.name) does not have the role utility. Choose another server that sees the storage.")
+                .invalidValue, "Server \(server.name) does not have the role `utility`. Choose another server that sees the storage.")
         }
         let id = RepositoryID(appliedIndex.number)
         store(Repository(id: id, name: definition.name, place: definition.place, job: newTask))
@@ -102,7 +102,7 @@ extension PoolState {
             else {
                 throw Refused(
                     .invalidValue,
-                    "The folder \(location) has files of the server's operating system. Choose a folder that is only for volumes.")
+                    "The folder \(location) contains operating system files. Choose a folder that is only for volumes.")
             }
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)
@@ -170,7 +170,7 @@ extension PoolState {
         }
         let jobs = jobs(on: repository.id)
         if let job = jobs.first(where: { $0.server != nil }) {
-            throw refusal("task \(job.id) works there", "Wait until the task has ended: `ovm task watch \(job.id)`.")
+            throw refusal("task \(job.id) is using the storage", "Wait until the task has ended: `ovm task watch \(job.id)`.")
         }
         let user = machines.values.filter { has($0, volumeOf: repository.id) }.map(\.name).min()
         if let user { throw refusal("virtual machine \(user) has a disk there", "Delete the virtual machine, or detach the disk.") }
@@ -214,12 +214,11 @@ extension PoolState {
         let present = fullness(of: identities)
         for repository in repositories.values.sorted(by: { $0.id < $1.id }) where former[repository.id] != present[repository.id] {
             guard let space = space(of: repository) else { continue }
-            note(
-                entry, .repository, repository.name.text, .repositoryFilling,
-                """
-                Repository \(repository.name) is \(space.usedPercent) % full: \(space.free) are free\
-                \(present[repository.id] == nil ? " again" : ". Delete volumes, or add storage").
-                """)
+            let state = "is \(space.usedPercent) % full: \(space.free) are free."
+            let text =
+                present[repository.id] == nil
+                ? "has enough space again. It \(state)" : "\(state) Delete unused disks, CD images or templates, or add storage."
+            note(entry, .repository, repository.name.text, .repositoryFilling, "Repository \(repository.name) \(text)")
         }
     }
 }

@@ -227,7 +227,7 @@ extension PoolState {
         let names = machines(on: server).compactMap { machines[$0]?.name }.sorted().map(\.text)
         guard !names.isEmpty else { return "No virtual machine is left there." }
         let rest = names.count > 10 ? " and \(names.count - 10) more" : ""
-        return "Still there: \(names.prefix(10).joined(separator: ", "))\(rest)."
+        return "Virtual machines still there: \(names.prefix(10).joined(separator: ", "))\(rest)."
     }
 
     mutating func remove(_ id: ServerID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -362,12 +362,12 @@ extension PoolState {
         }
         if let taken = active.first(where: { $0.peerAddress == joiner.peerAddress || $0.queryAddress == joiner.queryAddress }) {
             throw Refused(
-                .serverNameTaken, "Server \(taken.name) already uses an address of this server. Join with other addresses.")
+                .serverNameTaken, "Server \(taken.name) already uses one of the joining server's addresses. Join with other addresses.")
         }
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
             throw Refused(
                 .serverNameTaken,
-                "Server \(known.name) already uses the data directory or key of this server. Join with an empty data directory.")
+                "Server \(known.name) already uses the data directory or key of the joining server. Join with an empty data directory.")
         }
         guard active.count < PoolLimits.servers else {
             throw Refused(.tooManyServers, "The pool has reached its limit of \(PoolLimits.servers) servers. Remove one first.")

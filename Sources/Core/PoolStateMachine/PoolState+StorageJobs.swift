@@ -108,11 +108,11 @@ extension PoolState {
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
         guard case .prepare = job.subject else {
             return """
-                The task waits for a server that has the role utility and sees \(names.count > 1 ? "the repositories" : "repository") \
+                The task waits for a server that has the role `utility` and sees \(names.count > 1 ? "the repositories" : "repository") \
                 \(names.map(\.text).joined(separator: " and ")). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers.
                 """
         }
-        return "The task waits for a server with the role utility. `ovm server ls` lists the servers."
+        return "The task waits for a server with the role `utility`. `ovm server ls` lists the servers."
     }
 
     // MARK: Servers that come and go
@@ -129,7 +129,7 @@ extension PoolState {
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) works on the storage task \(job.id). \
+            Server \(server.name) is still running storage task \(job.id). \
             \(view.isHeard ? "Wait until it has ended: `ovm task watch \(job.id)`." : view.cureOfSilence)
             """)
     }
@@ -177,7 +177,7 @@ extension PoolState {
     func requireUnread(_ volume: Volume) throws(Refused) {
         guard let task = storage.content.jobs.reading(volume.id) else { return }
         throw Refused(
-            .volumeInUse, "Task \(task) copies from volume \(volume.name). Wait until it has ended: `ovm task watch \(task)`.")
+            .volumeInUse, "Task \(task) is copying volume \(volume.name). Wait until the task ends: `ovm task watch \(task)`.")
     }
 
     // MARK: Cancelling

@@ -95,7 +95,7 @@ extension PoolState {
         volume.reserved = .zero
         store(volume)
         guard volume.size != former else { return }
-        note(entry, volume, .volumeChanged, "Volume \(volume.name) has \(volume.size) now; it had \(former).")
+        note(entry, volume, .volumeChanged, "Volume \(volume.name) grew from \(former) to \(volume.size).")
     }
 
     private mutating func fail(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
@@ -131,7 +131,7 @@ extension StorageJobSubject {
     fileprivate var wordsWhenDone: String {
         switch self {
         case .prepare: "The repository is ready."
-        case .make: "The content is complete."
+        case .make: "All data has been written."
         case .resize: "The volume has its new size."
         case .delete: "The volume was deleted."
         }

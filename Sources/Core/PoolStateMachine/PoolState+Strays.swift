@@ -110,8 +110,8 @@ extension PoolState {
             note(
                 entry, .machine, machine.name.text, .machineSeenOutside,
                 """
-                Virtual machine \(machine.name) cannot be started: \(sighting.words). Shut that domain down: run \
-                `xl shutdown \(stray.domain)` on server \(server.name).
+                Virtual machine \(machine.name) was found running outside the pool's control: \(sighting.words). The pool will not \
+                start the machine while that domain exists. Run `xl shutdown \(stray.domain)` on server \(server.name).
                 """)
             return
         }
@@ -119,7 +119,8 @@ extension PoolState {
         note(
             entry, .machine, machine.name.text, .machineSeenTwice,
             """
-            Virtual machine \(machine.name) exists twice: it is on server \(place), and \(sighting.words). Both copies use the same disks. \
+            Virtual machine \(machine.name) exists twice: the pool placed it on server \(place), but it also runs outside the pool's \
+            control, as domain \(stray.domain) on server \(server.name). Both copies use the same disks. \
             Stop one of them at once: `ovm vm stop \(machine.name)`, or `xl shutdown \(stray.domain)` on server \(server.name).
             """)
     }
@@ -129,6 +130,6 @@ extension PoolState {
         machines.touch(stray.machine, at: appliedIndex)
         note(
             entry, .machine, machine.name.text, .machineGoneOutside,
-            "Virtual machine \(machine.name) no longer has the unmanaged domain \(stray.domain) on server \(server.name).")
+            "The unmanaged domain \(stray.domain) of virtual machine \(machine.name) is gone from server \(server.name).")
     }
 }

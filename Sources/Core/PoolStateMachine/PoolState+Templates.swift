@@ -82,7 +82,8 @@ extension PoolState {
                 store(disk)
             }
             let name = template.name
-            let news = isApproved ? "All accounts may use template \(name) now." : "Template \(name) is no longer approved."
+            let news =
+                isApproved ? "All accounts may use template \(name) now." : "Template \(name) is no longer approved for all accounts."
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:

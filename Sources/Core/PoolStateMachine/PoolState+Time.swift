@@ -26,8 +26,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .timeCorrected,
             """
-            The pool's time was \(ahead) s ahead and is correct again. The lifetime of tokens and accounts that were created with the \
-            wrong time starts again now.
+            The pool's time was \(ahead) s ahead and is correct again. Tokens and accounts created while the time was wrong will \
+            expire as if they had been created now.
             """)
     }
 }

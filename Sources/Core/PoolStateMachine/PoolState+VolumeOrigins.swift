@@ -73,7 +73,7 @@ extension PoolState {
         guard wanted == original.size || wanted > original.size && disks.contains(original.kind) else {
             throw Refused(
                 .invalidValue,
-                "Volume \(original.name) has \(original.size), and its copy cannot have \(wanted). Choose \(original.size.count)M or more.")
+                "Volume \(original.name) is \(original.size), and its copy cannot be \(wanted). Choose \(original.size.count)M or more.")
         }
         try check(wanted, of: definition.name)
         // A clone takes no space before it is written to.
@@ -169,7 +169,7 @@ extension FirstBoot {
                 .invalidValue,
                 """
                 An address for the first boot is invalid, or there are more than \(PoolLimits.nameServers) name servers. Enter the guest's \
-                address like 10.0.0.7/24, and the others like 10.0.0.1.
+                address like 10.0.0.7/24, and the gateway and name servers like 10.0.0.1.
                 """)
         }
     }

@@ -113,7 +113,7 @@ extension PoolState {
         throw Refused(
             .quotaExceeded,
             """
-            Group \(group.name) can use \(limit) of disk space, and its volumes have \(used). \(added) more are needed. Delete volumes of \
+            Group \(group.name) has a disk quota of \(limit), and its volumes use \(used). \(added) more are needed. Delete volumes of \
             the group, or ask an administrator for a larger quota: `ovm group set \(group.name) --disk \((used + added).count)M`.
             """)
     }

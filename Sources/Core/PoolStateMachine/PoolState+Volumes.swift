@@ -40,7 +40,7 @@ extension PoolState {
         let users = machines(having: volume).compactMap { machines[$0] }
         if !users.isEmpty {
             guard let machine = users.first(where: sight.sees) else {
-                return ("a virtual machine of other users uses it", "Ask a manager to delete the volume.")
+                return ("another user's virtual machine uses it", "Ask a manager to delete the volume.")
             }
             let cure =
                 volume.kind == .iso
@@ -113,7 +113,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                Volume \(volume.name) has \(volume.size), and volumes never shrink. Choose a larger size, or copy the data to a new disk: \
+                Volume \(volume.name) is already \(volume.size) and cannot shrink. Choose a larger size, or copy the data to a new disk: \
                 `ovm disk create`.
                 """)
         }
@@ -149,7 +149,8 @@ extension PoolState {
         var changed = volume
         changed.isApproved = isApproved
         store(changed)
-        let news = isApproved ? "All accounts may use volume \(volume.name) now." : "Volume \(volume.name) is no longer approved."
+        let news =
+            isApproved ? "All accounts may use volume \(volume.name) now." : "Volume \(volume.name) is no longer approved for all accounts."
         note(entry, volume, .volumeChanged, news)
     }
 
@@ -183,7 +184,7 @@ extension PoolState {
         if let job = volume.state.job {
             throw Refused(
                 .volumeInUse,
-                "Task \(job) works on volume \(volume.name). Wait until it has ended, or cancel it: `ovm task cancel \(job)`.")
+                "Task \(job) is working on volume \(volume.name). Wait until the task ends, or cancel it: `ovm task cancel \(job)`.")
         }
         try requireUnread(volume)
     }
@@ -194,7 +195,7 @@ extension PoolState {
         case .ready: return
         case .making(let job), .resizing(let job), .deleting(let job):
             throw Refused(
-                .volumeStateForbids, "Task \(job) works on volume \(volume.name). Wait until it has ended: `ovm task watch \(job)`.")
+                .volumeStateForbids, "Task \(job) is working on volume \(volume.name). Wait until the task ends: `ovm task watch \(job)`.")
         case .failed(let cause):
             throw Refused(.volumeStateForbids, "Volume \(volume.name) has failed and can only be deleted. \(cause)")
         }

@@ -131,7 +131,7 @@ package enum SignOnFailure: Error, Hashable, Sendable {
         switch self {
         case .absent, .notConfigured: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
         case .unavailable: "Try again later, or log in with a password: `ovm login`."
-        case .refused: "Begin the login again."
+        case .refused: "Log in again."
         case .tooMany: "Try again in a few seconds."
         }
     }

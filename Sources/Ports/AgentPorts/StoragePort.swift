@@ -82,7 +82,7 @@ package enum StorageError: Error, Hashable, Sendable {
             "The pool database \(path) cannot grow: its file system is full. Free some space, then restart the agent."
         case .inputOutput(let path, let code):
             """
-            The disk refused to store the pool database \(path) (SQLite code \(code)). \
+            The disk refused a write to the pool database \(path) (SQLite code \(code)). \
             Check the disk before you restart the agent: earlier writes may be lost.
             """
         case .refusedBefore(let path, let mark):

@@ -99,9 +99,14 @@ package actor AgentLoop {
     /// write to the disk and one message to each peer, and reads share one round of heartbeats.
     func take(_ input: AgentInput) {
         guard input.isRequest else { return step(input) }
-        gathered.append(input)
+        gather(input)
         // A full batch of writes is passed at once, so that the disk and the peers can start while more requests are read.
-        if gathered.count >= Self.mostGathered, !input.isRead { return stepGathered() }
+        if gathered.count >= Self.mostGathered, !input.isRead { stepGathered() }
+    }
+
+    /// Keeps a request until the end of this turn. The function causes no effects, so a port may call it in the middle of its work.
+    func gather(_ request: AgentInput) {
+        gathered.append(request)
         guard gathered.count == 1 else { return }
         eventLoop.execute { self.assumeIsolated { $0.stepGathered() } }
     }
@@ -261,7 +266,7 @@ package actor AgentLoop {
         finish(
             .halted(
                 """
-                The pool was started again without this server (`ovm pool recover`). Switch this server off, because its virtual machines \
+                The pool was recovered without this server (`ovm pool recover`). Switch this server off, because its virtual machines \
                 may start elsewhere. On server \(name), run `ovm server declare-dead \(ownName)` and `ovm server remove \(ownName)`. Then \
                 boot this server, and join it with an empty data directory.
                 """))

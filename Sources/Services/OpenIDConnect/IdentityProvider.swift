@@ -119,7 +119,7 @@ package actor IdentityProvider: SignOnPort {
         case "access_denied": return .refused(cause: "The identity provider denied the login.")
         case "invalid_grant": return .refused(cause: "The identity provider no longer accepts the code of this login.")
         case "invalid_client", "unauthorized_client":
-            return .notConfigured(cause: "The identity provider does not accept the clientID or the clientSecret in sso.json.")
+            return .notConfigured(cause: "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json.")
         default:
             let word = error.filter { $0.isASCII && ($0.isLetter || $0 == "_") }.prefix(40)
             return .refused(cause: "The identity provider refused the login (\(word)).")

@@ -95,8 +95,8 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         case .algorithmRefused: "The ID token is not signed with RS256 or ES256."
         case .unknownKey: "The ID token is signed with a key that the identity provider has not published."
         case .wrongSignature: "The signature of the ID token is wrong."
-        case .otherIssuer: "The ID token has another issuer than the one in sso.json."
-        case .otherAudience: "The ID token was issued for another program."
+        case .otherIssuer: "The ID token's issuer does not match the one in sso.json."
+        case .otherAudience: "The ID token was not issued for the `clientID` in sso.json."
         case .noSubject: "The subject in the ID token is empty, or longer than 255 bytes."
         case .expired: "The ID token has expired. If this repeats, compare the clocks of this server and of the identity provider."
         case .notYetValid:

@@ -21,12 +21,12 @@ struct KnownProvider: Sendable {
         let client = WebClient(authorities: settings.authorities, limits: limits, group: group)
         let base = settings.issuer.hasSuffix("/") ? String(settings.issuer.dropLast()) : settings.issuer
         guard let issuer = WebAddress(settings.issuer), let place = WebAddress(base + "/.well-known/openid-configuration") else {
-            throw .notConfigured(cause: "The issuer in sso.json is not an HTTPS address.")
+            throw .notConfigured(cause: "`issuer` in sso.json is not an HTTPS address.")
         }
         let document = try await get(ProviderDocument.self, place, client)
         guard let addresses = ProviderAddresses(document, issuer: issuer) else {
             throw .unavailable(
-                cause: "The identity provider has another issuer than sso.json, or an address without HTTPS.")
+                cause: "The identity provider's issuer does not match sso.json, or one of the provider's addresses does not use HTTPS.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable
         return KnownProvider(settings: settings, addresses: addresses, keys: keys, readAt: now, client: client)

@@ -52,11 +52,11 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
     init(_ bytes: [UInt8]) throws(SignOnFailure) {
         guard let keys = JSONValue.object(in: bytes)?.keys else { throw Self.failure("it is not a JSON object") }
         let known = CodingKeys.allCases.map(\.rawValue)
-        if let unknown = keys.filter({ !known.contains($0) }).min() { throw Self.failure("it has the unknown key \(unknown.prefix(40))") }
+        if let unknown = keys.filter({ !known.contains($0) }).min() { throw Self.failure("it has the unknown key `\(unknown.prefix(40))`") }
         do {
             self = try APIJSON.decode(SignOnSettings.self, from: Data(bytes))
         } catch DecodingError.keyNotFound(let key, _) {
-            throw Self.failure("it has no \(key.stringValue)")
+            throw Self.failure("it has no `\(key.stringValue)`")
         } catch DecodingError.typeMismatch(_, let context) {
             throw Self.failure("\(context.codingPath.first?.stringValue ?? "a value") has a wrong type")
         } catch {
@@ -70,13 +70,13 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
     /// The first error, as part of a sentence. Nil if there is none.
     private var fault: String? {
         guard let address = WebAddress(issuer), !issuer.contains("?"), issuer.utf8.count <= Self.longestText else {
-            return "issuer is not an HTTPS address of at most \(Self.longestText) bytes"
+            return "`issuer` is not an HTTPS address of at most \(Self.longestText) bytes"
         }
-        guard Self.isPlain(clientID) else { return "clientID must have 1 to \(Self.longestText) visible characters" }
-        if address.isEncrypted, let authorities, !authorities.hasPrefix("/") { return "authorities is not an absolute path" }
-        guard (scopes ?? []).allSatisfy(Self.isPlain) else { return "scopes has an empty entry or an entry with spaces" }
+        guard Self.isPlain(clientID) else { return "`clientID` must have 1 to \(Self.longestText) visible characters" }
+        if address.isEncrypted, let authorities, !authorities.hasPrefix("/") { return "`authorities` is not an absolute path" }
+        guard (scopes ?? []).allSatisfy(Self.isPlain) else { return "`scopes` has an empty entry or an entry with spaces" }
         guard (roles ?? [:]).count + (groups ?? [:]).count <= Self.mostMappings else {
-            return "roles and groups have more than \(Self.mostMappings) entries"
+            return "`roles` and `groups` together have more than \(Self.mostMappings) entries"
         }
         if let word = (roles ?? [:]).values.filter({ OperatorRole(word: $0) == nil }).min() { return "\(word.prefix(40)) is not a role" }
         if let name = (groups ?? [:]).values.filter({ GroupName($0) == nil }).min() {

@@ -27,9 +27,9 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .notAMember(let server): "server \(server) is not a current member of the pool"
         case .anotherServer(let expected, let found): "server \(found) answered, but server \(expected) was expected"
         case .anotherPool: "the other server belongs to another pool"
-        case .anotherGeneration(true): "the other server belongs to the pool that was started again without this server"
+        case .anotherGeneration(true): "the pool was recovered without this server (`ovm pool recover`)"
         case .anotherGeneration(false):
-            "the pool was started again without the other server; join that server again with an empty data directory"
+            "the pool was recovered without the other server; join that server again with an empty data directory"
         case .replaced: "a newer connection replaced this one"
         case .frameTooLong(let length, let limit): "the other side tried to send a message of \(length) bytes, and the limit is \(limit)"
         case .unreadableFrame(let reason): reason

@@ -65,7 +65,7 @@ package struct PoolRecover: Sendable {
         for server in recovery.lostVoters {
             guard let address = NetworkAddress(server.peerAddress), await Self.answers(address, eventLoopGroup) else { continue }
             throw .invalid(
-                cause: "Server \(server.name) answers at \(address), so it is not lost.",
+                cause: "Server \(server.name) answers at \(address), so a recovery could give the pool two masters.",
                 cure: """
                     If the pool still does not work, stop the agent on that server (`systemctl disable --now ovm-agent`), then try again.
                     """)

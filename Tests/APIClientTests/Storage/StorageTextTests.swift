@@ -70,9 +70,9 @@ struct StorageTextTests {
 
         #expect(found.files.map(\.file) == ["disks/old.img"] && found.missing == ["lost"])
         #expect(all.files.count == 2)
-        #expect(text.contains(#/OVS +disks\/old.img +4.7 GiB +4 KiB/#) && text.contains("1 file belongs to no volume."), "\(text)")
+        #expect(text.contains(#/OVS +disks\/old.img +4.7 GiB +4 KiB/#) && text.contains("1 file belongs to no known disk"), "\(text)")
         #expect(text.contains("no files for these volumes: lost."), "\(text)")
-        #expect(clean.text(in: TextStyle()) == "Each file belongs to a volume.\n")
+        #expect(clean.text(in: TextStyle()) == "No unknown files were found.\n")
     }
 
     @Test("on a terminal, an upload has one line with its rate and the time that is left")

@@ -164,7 +164,7 @@ struct TokenAndJoinTests {
             (.clockDifference, "behind", { $0.time = APITime(milliseconds: FakeClock.start - 31_000) }),
             (.wrongPool, "is for pool", { $0.pool = "00000000-0000-0000-0000-000000000001" }),
             (.tokenRefused, "secret is wrong", { $0.secret = String(repeating: "A", count: 43) }),
-            (.tokenRefused, "not 32 bytes", { $0.secret = "short" }),
+            (.tokenRefused, "incomplete or damaged", { $0.secret = "short" }),
             (.tokenRefused, "does not know join token 999", { $0.tokenID = 999 }),
             (.conflict, "named beta", { $0.name = "beta" }),
             (.badRequest, "signing request", { $0.signingRequest = "nothing" }),

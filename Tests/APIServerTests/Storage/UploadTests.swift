@@ -100,7 +100,7 @@ struct UploadTests {
         for answer in [head, sent] {
             #expect(answer.status == 307 && answer.headers["Location"] == "https://10.0.0.2:4443\(path)")
         }
-        #expect(sent.problem?.detail.contains("Server beta receives this upload.") == true)
+        #expect(sent.problem?.detail.contains("Server beta handles this upload.") == true)
     }
 
     @Test("without a server for the upload, the client can retry")

@@ -22,7 +22,7 @@ struct ImageThreads: Sendable {
         }
         guard isAccepted else {
             throw VolumeError(
-                .other, "The server already works on too many disk images. Wait until some of them are done, then try again.")
+                .other, "The server is busy with too many disk images. Wait for a task to finish (`ovm task ls`), then try again.")
         }
         let end = await withTaskCancellationHandler {
             await outcome.wait()

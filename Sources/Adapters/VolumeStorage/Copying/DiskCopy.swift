@@ -76,7 +76,7 @@ struct DiskCopy {
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: count, alignment: 4_096)
         defer { buffer.deallocate() }
         let read = try source.read(into: buffer, at: offset)
-        guard read == count else { throw .other("\(source.path) became shorter during the copy. Try again when nobody changes the file.") }
+        guard read == count else { throw .other("\(source.path) became shorter during the copy. Try again when the file is not in use.") }
         var begin = 0
         while begin < count {
             let unit = UnsafeRawBufferPointer(rebasing: buffer[begin..<min(begin + Self.unit, count)])

@@ -22,8 +22,8 @@ struct FolderEngine: FileEngine {
         guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
             throw .other(
                 """
-                A server does not find the repository \(place.identity) at \(place.location). `ovm storage ls` shows which servers \
-                have access. Mount the storage on the others.
+                A server cannot find the repository \(place.identity) at \(place.location). `ovm storage ls` shows which servers \
+                have access. Mount the storage on the servers without access.
                 """)
         }
         return root

@@ -56,8 +56,8 @@ struct ThinPoolEngine: StorageEngine {
         guard let pool = try thinPool(), identity(of: pool) == place.identity else {
             throw .other(
                 """
-                A server does not find the repository \(place.identity) in the thin pool \(place.location). `ovm storage ls` shows \
-                which servers have access. Run `lvs` on the others.
+                A server cannot find the repository \(place.identity) in the thin pool \(place.location). `ovm storage ls` shows \
+                which servers have access. On the servers without access, check the thin pool with `lvs`.
                 """)
         }
         return pool

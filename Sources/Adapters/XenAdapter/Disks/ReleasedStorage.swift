@@ -20,12 +20,12 @@ package struct ReleasedStorage: Sendable {
             guard let target = Self.resolved(path) else { continue }
             guard paths.compactMap(Self.resolved).contains(where: { StoragePath.isAt(target, orBelow: $0) }) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is a link to a file outside the storage that is released to users.",
-                    cure: "Ask an administrator to use the path of the file itself.")
+                    cause: "The disk \(path) is a link to a file outside the folders that users may use.",
+                    cure: "Ask an administrator to put the file's real path into the vm.cfg.")
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) must be a regular file, because its folder is released to users.",
+                    cause: "The disk \(path) must be a regular file, because it is in a folder for users.",
                     cure: "To use a device, ask an administrator to attach it by its path in /dev.")
             }
         }

@@ -26,7 +26,7 @@ package struct BootPlan: Hashable, Sendable {
             guard kernel != nil || bootloader != nil else {
                 throw XenRefusal(
                     cause: "The configuration of this \(type.rawValue) machine has nothing to boot.",
-                    cure: "Add kernel = \"...\", or bootloader = \"pygrub\" to use the kernel on the machine's disk.")
+                    cure: "Set `kernel`, or add `bootloader = \"pygrub\"` to use the kernel on the machine's disk.")
             }
         }
     }
@@ -44,7 +44,7 @@ package struct BootPlan: Hashable, Sendable {
         // Old files name the firmware as the kernel. libxl chooses the same firmware by itself.
         if let path = kernel, path.split(separator: "/").last == "hvmloader" { kernel = nil }
         if bootloader != nil {
-            keys.warn("bootloader", "The key bootloader is ignored: an hvm machine boots from its firmware.")
+            keys.warn("bootloader", "The key `bootloader` is ignored: an hvm machine boots from its firmware.")
             bootloader = nil
         }
     }
@@ -53,10 +53,10 @@ package struct BootPlan: Hashable, Sendable {
         guard firmware == "pvgrub32" || firmware == "pvgrub64" else {
             throw XenRefusal(
                 cause: "The firmware \(ForeignText.shown(firmware, longest: 80)) does not work on pv and pvh machines.",
-                cure: "Write firmware = \"pvgrub64\" or \"pvgrub32\", or use a kernel or bootloader instead.")
+                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\", or replace it with `kernel` or `bootloader`.")
         }
         guard kernel == nil else {
-            throw XenRefusal(cause: "The configuration has both a kernel and a firmware.", cure: "Remove one of them.")
+            throw XenRefusal(cause: "The configuration sets both `kernel` and `firmware`.", cure: "Remove one of them.")
         }
         kernel = "\(Self.firmwareFolder)/\(firmware).bin"
     }

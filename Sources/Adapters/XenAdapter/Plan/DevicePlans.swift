@@ -52,7 +52,7 @@ package struct DiskPlan: Hashable, Sendable {
         if disk.access.isShared && !isCDROM { share() }
         for other in disk.others {
             let shown = ForeignText.shown(other.key, longest: 40)
-            keys.warn("disk", element: index, "The parameter \(shown) of the disk \(device) is ignored.")
+            keys.warn("disk", element: index, "The parameter `\(shown)` of the disk \(device) is ignored.")
         }
     }
 
@@ -114,7 +114,7 @@ package struct InterfacePlan: Hashable, Sendable {
         if let vlan = interface.vlan { useVLAN(vlan, index, &keys) }
         for other in interface.others {
             let shown = ForeignText.shown(other.key, longest: 40)
-            keys.warn("vif", element: index, "The parameter \(shown) of interface \(index) is ignored.")
+            keys.warn("vif", element: index, "The parameter `\(shown)` of interface \(index) is ignored.")
         }
     }
 
@@ -124,7 +124,7 @@ package struct InterfacePlan: Hashable, Sendable {
             keys.warn(
                 "vif", element: index,
                 "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored: Xen 4.17 supports VLANs only "
-                    + "with script=vif-openvswitch and a bridge. Without that script, use a bridge that is on the VLAN.")
+                    + "with `script=vif-openvswitch` and a bridge. Without that script, use a bridge that is on the VLAN.")
             return
         }
         self.bridge = "\(bridge).\(vlan)"

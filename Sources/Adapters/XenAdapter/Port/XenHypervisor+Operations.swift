@@ -133,7 +133,7 @@ extension XenHypervisor {
 
     private func topology(_ context: XenContext) throws(XenRefusal) -> XenTopology {
         do throws(XenFailure) { return try context.topology() } catch {
-            throw XenRefusal(cause: error.sentence, cure: "Remove cpus and cpus_soft, or try again.")
+            throw XenRefusal(cause: error.sentence, cure: "Try again. If that fails, remove `cpus` and `cpus_soft` with `ovm vm edit`.")
         }
     }
 

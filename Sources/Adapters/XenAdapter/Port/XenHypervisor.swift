@@ -152,7 +152,7 @@ package final class XenHypervisor: HypervisorPort {
                 return .failed(
                     cause:
                         """
-                        Too many Xen operations hang or wait, so this operation was not started. Read the agent's log on the server of \
+                        Too many Xen operations are stuck or queued, so this one was not started. Read the agent's log on the server of \
                         the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut, .cancelled:
@@ -195,7 +195,7 @@ package final class XenHypervisor: HypervisorPort {
 extension CallEnd {
     fileprivate func reason(_ what: String) -> String {
         switch self {
-        case .refused: "earlier calls to Xen hang, so the agent cannot \(what)"
+        case .refused: "earlier calls to Xen are stuck, so the agent cannot \(what)"
         case .timedOut: "libxl took too long to \(what)"
         case .cancelled: "the agent stopped waiting"
         }

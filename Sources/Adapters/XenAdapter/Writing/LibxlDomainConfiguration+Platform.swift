@@ -53,7 +53,7 @@ extension LibxlDomainConfiguration {
         for line in lines where parse(&pointer.pointee.b_info.cpuid, line) != 0 {
             // xl only prints a message here and starts the domain with the wrong features. Such a domain may not run on other servers.
             throw XenRefusal(
-                cause: "Xen does not understand the line \(ForeignText.shown(line, longest: 80)) of cpuid.",
+                cause: "Xen does not understand the value \(ForeignText.shown(line, longest: 80)) of `cpuid`.",
                 cure: "Write a value as xl.cfg(5) describes it, for example \"host,tm=0\".")
         }
     }

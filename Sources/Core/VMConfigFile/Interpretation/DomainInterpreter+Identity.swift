@@ -13,7 +13,7 @@ extension DomainInterpreter {
             throw refusal(at: name.position, found: "the name \(DisplayText.quoted(name.value))", expected: cure)
         }
         if name.value.utf8.allSatisfy(TextScanner.isDigit) {
-            warnings.add("The name \(name.value) is a number. The xl commands take it for a domain ID.", at: name.position)
+            warnings.add("The name \(name.value) is a number. xl will mistake it for a domain ID.", at: name.position)
         }
         return name.value
     }
@@ -80,7 +80,7 @@ extension DomainInterpreter {
         let type = try text("OVM_domain_type")
         if let type, type.value.utf8.starts(with: "xen_hvm".utf8), domainType == .paravirtualized {
             warnings.add(
-                "OVM_domain_type is \(DisplayText.quoted(type.value)), but the domain is pv. Write type = \"hvm\" if it should be hvm.",
+                "`OVM_domain_type` is \(DisplayText.quoted(type.value)), but the domain is pv. Write type = \"hvm\" if it should be hvm.",
                 at: type.position)
         }
         oracle.domainType = type?.value

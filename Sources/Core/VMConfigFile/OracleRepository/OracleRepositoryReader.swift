@@ -85,7 +85,7 @@ struct OracleRepositoryReader {
         let uuid = settings.uuid ?? OracleNames.uuid(of: folder, in: identity)
         settings.uuid = uuid
         if kind != .seeds, let other = folderByUUID.updateValue(folder, forKey: uuid) {
-            return report(path, "\(path) has the UUID of \(other). Delete the uuid line in the copy, then adopt the repository again.")
+            return report(path, "\(path) has the UUID of \(other). Delete the `uuid` line in the copy, then adopt the repository again.")
         }
         let known = kind == .seeds ? template(with: settings.disks) : present.machines[uuid]
         let name =

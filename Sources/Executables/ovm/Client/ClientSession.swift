@@ -27,7 +27,8 @@ enum ClientSession {
                 await client.shutdown()
                 // Status 3 means that nothing was changed.
                 if hasWritten, (error as? ClientError)?.exitCode == 3 {
-                    throw ClientError.outcomeUnknown(cause: "the pool accepted a change, but then no Server Pool Master could be reached.")
+                    throw ClientError.outcomeUnknown(
+                        cause: "the command may be only partly done, because contact with the Server Pool Master was lost midway.")
                 }
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
                 throw error

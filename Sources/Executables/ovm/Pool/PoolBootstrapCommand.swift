@@ -31,7 +31,7 @@ struct ServerOptions: ParsableArguments {
         name: .customLong("storage-root"),
         help: ArgumentHelp(
             "A storage root: a folder with disks for virtual machines. Repeatable (default: /OVS, /dev and /srv).",
-            discussion: "Outside of storage roots, this server opens only disks of the pool's repositories.",
+            discussion: "This server opens a disk only if it is in a storage root or in a repository of the pool.",
             valueName: "folder"),
         completion: .directory)
     var storageRoots: [String] = []

@@ -9,7 +9,7 @@ import UnixSignals
 struct PoolDemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo",
-        abstract: "Run a demonstration pool on this machine.",
+        abstract: "Run a demonstration pool on this computer.",
         discussion: """
             The agents and the disks are real, but Xen is simulated. The demonstration creates a pool, adds servers and a repository for \
             disks, starts virtual machines, kills the master and starts it again. Then the pool keeps running until Ctrl-C. Each server \

@@ -14,8 +14,8 @@ struct PoolJoinCommand: AsyncParsableCommand {
             token, or reads it from a pipe. If the join is refused, nothing is changed. After an interruption, repeat the command with the \
             same token.
             If the CPU of this server differs from those of other servers, virtual machines may be unable to migrate live between them. \
-            The command warns you of that. It also switches off the service xendomains, which would start virtual machines at boot without \
-            the pool.
+            The command warns you if the CPUs differ.
+            The command also switches off the service xendomains, which would start virtual machines at boot without the pool.
 
               ovm pool join
               ovm pool join --token-file /root/token --address ovs2:8899 --query ovs2:4443

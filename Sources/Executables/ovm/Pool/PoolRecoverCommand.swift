@@ -10,12 +10,16 @@ import WireFormat
 struct PoolRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Start the pool again on this server alone.",
+        abstract: "Recover a pool that has lost its majority, using only this server.",
         discussion: """
-            Use this command only if a majority of the voting servers will never return.
-            Stop the agents of all servers that are left. Run this command on each of them, and answer nothing. Choose the server with the \
-            latest term, then with the highest index. Switch all other servers off, because virtual machines can otherwise run twice. Then \
-            run the command on the chosen server, and enter the name of the pool. If another voting server still answers, the command \
+            Use this command only if a majority of the voting servers (those that elect the master) will never return. You lose any \
+            changes that were stored only on those servers.
+            1. Stop the agent on each surviving server.
+            2. Run this command on each surviving server, and press Enter at the prompt to cancel. Note the two numbers that show where \
+            the server's log ends: term and index.
+            3. Choose the server with the highest term. If the terms are equal, choose the highest index.
+            4. Switch all other servers off. Otherwise a virtual machine can run twice, which destroys its disks.
+            5. Run the command on the chosen server, and enter the name of the pool. If another voting server still answers, the command \
             changes nothing.
             Afterwards, run `ovm server declare-dead` and `ovm server remove` for each of the other servers. To use such a server again, \
             boot it, move its folder /var/lib/ovm away, and run `ovm pool join` there.
@@ -28,7 +32,7 @@ struct PoolRecoverCommand: AsyncParsableCommand {
     @Option(help: "The data directory.", completion: .directory)
     var data = DataDirectory.standardPath
 
-    @Option(help: ArgumentHelp("The pool's name, so that the command does not ask.", valueName: "pool"))
+    @Option(help: ArgumentHelp("Confirm with the pool's name, and skip the prompt.", valueName: "pool"))
     var yes: String?
 
     @OptionGroup var reason: ReasonOption

@@ -44,7 +44,7 @@ extension PoolClient {
         guard !authority.isBeingReplaced else {
             throw .taskFailed(
                 cause: """
-                    The pool has not replaced its certificate authority within 30 s, but it continues to try. Check with `ovm server ls` \
+                    The pool has not replaced its certificate authority within 30 s, but is still trying. Check with `ovm server ls` \
                     that a majority of the servers is reachable, then run `ovm pool authority show`.
                     """)
         }

@@ -28,8 +28,8 @@ package enum DeclarationText {
     package static func facts(about server: ServerDocument, lastSign: EventDocument?) -> String {
         let name = TextTable.printable(server.name)
         var lines = [
-            lastSign.map { "No sign of life of server \(name) since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
-                ?? "The pool's history has no sign of life of server \(name)."
+            lastSign.map { "No sign of life from server \(name) since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
+                ?? "The pool's history has no sign of life from server \(name)."
         ]
         if server.status == "blocked" { lines.append("The agent of server \(name) waits for an operator, so the server is probably on.") }
         if server.machineCount == 0 {

@@ -46,7 +46,7 @@ package enum ServerText {
         list.add("unmanaged domains", (server.strays ?? []).map { "\($0.machine), domain \($0.domain): not started by the pool" })
         list.add("free", text(of: server.free))
         if let missing = server.overcommittedMiB {
-            list.add("overcommitted", "\(QuantityText.memory(mebibytes: missing)) more reserved than available; nothing starts here")
+            list.add("overcommitted", "\(QuantityText.memory(mebibytes: missing)) more reserved than available; no machine can start")
         }
         list.add("capacity", text(of: server.capacity))
         if let facts = server.facts { add(facts, to: &list) }
@@ -59,7 +59,7 @@ package enum ServerText {
         guard count < 3 else { return nil }
         return """
             The pool has only \(count == 1 ? "1 server" : "\(count) servers") left. With fewer than 3 servers, the pool accepts no \
-            changes while a server is down. Add a server: `ovm pool token create` prints the command for it.
+            changes while a server is down. To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
             """
     }
 

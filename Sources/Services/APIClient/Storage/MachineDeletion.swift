@@ -19,13 +19,13 @@ extension PoolClient {
     }
 
     private static func reason(for volume: VolumeDocument) -> String {
-        if !volume.machines.isEmpty { return "\(volume.machines.joined(separator: ", ")) also uses it" }
+        if !volume.machines.isEmpty { return "also used by \(volume.machines.joined(separator: ", "))" }
         if let template = volume.template { return "template \(template) uses it" }
         return "it belongs to \(volume.owner ?? "another account"), or another virtual machine uses it"
     }
 
     /// The message about disks that stay, as a part of a paragraph. Empty if there are none.
     package static func sentence(ofKept disks: [String]) -> String {
-        disks.isEmpty ? "" : " Only these disks were not deleted: \(disks.joined(separator: ", "))."
+        disks.isEmpty ? "" : " However, these disks were kept: \(disks.joined(separator: ", "))."
     }
 }

@@ -32,7 +32,7 @@ package actor OutgoingFile {
         }
         var isFolder: ObjCBool = false
         guard length > 0, !FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) || !isFolder.boolValue else {
-            throw .badRequest(cause: "\(path) is empty or a folder. Choose a file with content.")
+            throw .badRequest(cause: "\(path) is empty or a folder. Choose another file.")
         }
     }
 

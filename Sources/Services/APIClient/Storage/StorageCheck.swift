@@ -74,8 +74,8 @@ extension RepositoryText {
     }
 
     private static func sentence(strangers: Int, repositories: Int) -> String {
-        guard strangers > 0 else { return "Each file belongs to a volume.\n" }
+        guard strangers > 0 else { return "No unknown files were found.\n" }
         let count = strangers == 1 ? "1 file belongs" : "\(strangers) files belong"
-        return "\(count) to no volume. The pool never deletes such files. If nobody needs them, delete them on a server.\n"
+        return "\(count) to no known disk or image. The pool never deletes such files. If nobody needs them, delete them on a server.\n"
     }
 }

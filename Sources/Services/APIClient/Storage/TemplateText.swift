@@ -42,7 +42,7 @@ package enum TemplateText {
 
     /// The message after a template was created.
     package static func sentence(of template: TemplateDocument) -> String {
-        let task = template.task.map { " Task \($0) creates its disks." } ?? ""
+        let task = template.task.map { " Task \($0) is creating its disks." } ?? ""
         let approval = template.approved ? "" : " A manager can let all accounts use it: `ovm template approve \(template.name)`."
         return TextTable.printable("Template \(template.name) is \(template.status).\(task)\(approval)")
     }

@@ -49,7 +49,7 @@ package enum VolumeText {
 
     /// The message after a disk was created or changed.
     package static func sentence(of disk: VolumeDocument) -> String {
-        let task = disk.task.map { " Task \($0) works on it." } ?? ""
+        let task = disk.task.map { " Task \($0) is in progress." } ?? ""
         return TextTable.printable("\(disk.name) is \(disk.status): \(size(of: disk)) in repository \(disk.repository).\(task)")
     }
 

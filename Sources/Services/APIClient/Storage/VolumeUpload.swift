@@ -79,8 +79,8 @@ package struct VolumeUpload: Sendable {
         guard begun.length == file.length else {
             throw ClientError.badRequest(
                 cause: """
-                    The pool expects a file of \(begun.length) bytes for \(volume), but this file has \(file.length). Continue with the \
-                    same file as before, or upload this file under another name.
+                    The pool expects a file of \(begun.length) bytes for \(volume), but this file has \(file.length) bytes. Continue with \
+                    the same file as before, or upload this file under another name.
                     """)
         }
         if !isSent || begun.offset < begun.length { try await send(from: begun.offset, to: address, report) }
@@ -123,7 +123,7 @@ package struct VolumeUpload: Sendable {
             offset = try await send(piece, at: offset, to: address)
             size.adapt(to: ContinuousClock.now - begin)
             report(.sending(offset))
-            guard offset == end else { throw UploadPause(cause: "The server received only a part of the last bytes.") }
+            guard offset == end else { throw UploadPause(cause: "The server did not receive all the data that was sent.") }
             piece = try await next
         }
     }

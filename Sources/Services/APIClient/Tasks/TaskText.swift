@@ -36,7 +36,7 @@ package enum TaskText {
     /// The message after a task was cancelled. Its server may still have to remove something.
     package static func sentence(ofCancelled task: TaskDocument) -> String {
         let name = "Task \(task.id), \(task.kind) \(task.target),"
-        return task.hasEnded ? "\(name) is \(task.status)." : "\(name) is being cancelled. `ovm task watch \(task.id)` waits for its end."
+        return task.hasEnded ? "\(name) is \(task.status)." : "\(name) is being cancelled. `ovm task watch \(task.id)` waits until it ends."
     }
 
     /// The message after Ctrl-C for a command that waits for these tasks.

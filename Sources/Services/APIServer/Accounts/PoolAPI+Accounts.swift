@@ -112,7 +112,7 @@ extension PoolAPI {
         guard let digest = SHA256Digest(hexadecimal: text) else {
             // The error does not repeat the text, because a client may have sent the token itself.
             throw APIRefusal(
-                .badRequest, cause: "The tokenDigest is not a SHA-256.",
+                .badRequest, cause: "`tokenDigest` is not a SHA-256 digest.",
                 cure: "Send the SHA-256 of the token's text as 64 hexadecimal digits.")
         }
         return digest

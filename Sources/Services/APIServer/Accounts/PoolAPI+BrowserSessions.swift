@@ -32,7 +32,7 @@ extension PoolAPI {
             guard SessionCookie.canHave(given) else { throw Self.unfitToken }
             token = given
         default:
-            throw APIRefusal(.badRequest, cause: "The request has no complete credential.", cure: "Send `name` and `password`, or `token`.")
+            throw APIRefusal(.badRequest, cause: "The credentials are incomplete.", cure: "Send either `name` and `password`, or `token`.")
         }
         let credential = ShownCredential.bearer(SHA256Digest(of: Array(token.utf8)))
         let session = request.with(credential: credential)

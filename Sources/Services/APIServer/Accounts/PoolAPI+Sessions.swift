@@ -142,8 +142,8 @@ extension PoolAPI {
         .forbidden, cause: "Your current password is wrong.",
         cure: "Try again, or ask an administrator for a new password: `ovm account password NAME`.")
     static let noSession = APIRefusal(
-        .conflict, cause: "You cannot log out, because your token or certificate was not created by a login.",
-        cure: "To revoke a token: `ovm account token rm NUMBER`.")
+        .conflict, cause: "There is no login session to end: you are using an account token or a certificate.",
+        cure: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
 
     static func locked(_ name: String) -> APIRefusal {
         APIRefusal(
@@ -153,6 +153,6 @@ extension PoolAPI {
     static func expired(_ name: String) -> APIRefusal {
         APIRefusal(
             .unauthenticated, cause: "Account \(name) has expired.",
-            cure: "Ask an administrator for more time: `ovm account set \(name) --expires 90d`.")
+            cure: "Ask an administrator to extend the account: `ovm account set \(name) --expires 90d`.")
     }
 }

@@ -127,7 +127,7 @@ extension PoolAPI {
     /// Counts a request of a known caller.
     func admit(_ caller: Caller) throws(APIRefusal) {
         guard let wait = gates.request(of: caller.payer, at: clock.now().monotonic) else { return }
-        throw Self.tooMany("You send more than \(gates.requestsPerSecond) requests per second.", wait: wait)
+        throw Self.tooMany("You are sending more than \(gates.requestsPerSecond) requests per second.", wait: wait)
     }
 
     /// Counts a request of an unknown caller. Checking such a caller costs the master a message.
@@ -135,7 +135,7 @@ extension PoolAPI {
     /// - Parameter attempts: the number of attempts that the request counts as.
     func admitStranger(_ request: APIRequest, costing attempts: Int = 1) throws(APIRefusal) {
         guard let wait = gates.attempt(from: request.address, costing: attempts, at: clock.now().monotonic) else { return }
-        throw Self.tooMany("Too many requests without a known credential come from \(request.address).", wait: wait)
+        throw Self.tooMany("Too many requests without valid credentials came from \(request.address).", wait: wait)
     }
 
     /// - Parameter wait: the time until the next request is allowed.

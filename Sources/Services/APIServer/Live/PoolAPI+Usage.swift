@@ -24,7 +24,7 @@ extension PoolAPI {
         // Another server asks for its own users, and has counted them.
         guard case .operator = caller else { return try await usage(for: request) }
         // A request goes on after its client has disconnected, so without a limit a client could begin any number.
-        let seat = try await keepSeat(among: usageSeats, for: caller, "requests for the load", cure: "Wait for their answers.")
+        let seat = try await keepSeat(among: usageSeats, for: caller, "open requests for usage data", cure: "Try again shortly.")
         _ = await usageSeats.take(seat)
         let result: Result<APIReply, APIRefusal>
         do throws(APIRefusal) { result = .success(try await usage(for: request)) } catch { result = .failure(error) }

@@ -53,7 +53,7 @@ extension PoolAPI {
         }
         if let text = wanted.description { try checkDescription(text) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
-        throw .badValue("configurationVersion", version, expected: "the one that GET /v1/vms/{name} returned")
+        throw .badValue("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returned")
     }
 
     static func checkDescription(_ text: String) throws(APIRefusal) {
@@ -112,7 +112,7 @@ extension PoolAPI {
         }
         guard let uuid = settings.uuid, uuid != machine.uuid.description else { return }
         throw APIRefusal(
-            .badConfiguration, cause: "The uuid in the vm.cfg was changed, but a machine keeps its uuid.",
+            .badConfiguration, cause: "You cannot change `uuid` in the vm.cfg of an existing virtual machine.",
             cure: "Write uuid = \"\(machine.uuid)\", or delete the line.")
     }
 

@@ -108,8 +108,9 @@ extension PoolAPI {
             return try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "The vm.cfg of the virtual machine has an error: found \(error.found).",
-                cure: "Correct the vm.cfg with `ovm vm edit`: write \(error.expected).")
+                kind: .malformed,
+                cause: "The vm.cfg of the virtual machine has an error: found \(error.found), expected \(error.expected).",
+                cure: "Correct the vm.cfg with `ovm vm edit`.")
         }
     }
 

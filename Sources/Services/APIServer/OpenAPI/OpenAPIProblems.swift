@@ -47,7 +47,7 @@ enum OpenAPIProblems {
                     cause: "The identity provider at login.example.org:443 cannot be used: no complete answer arrived within 4.0 seconds."))
         case .elsewhere: elsewhere(operation)
         case .notReady where operation.path == "/v1/usage": PoolAPI.withoutUsage(of: "beta")
-        case .notReady: PoolAPI.withoutServer("The task waits for a server that has the role utility and sees repository main.")
+        case .notReady: PoolAPI.withoutServer("The task waits for a server that has the role `utility` and sees repository main.")
         case .storageUnavailable: APIRefusal(VolumeError(.full, "Repository main is full (/OVS). Delete volumes there, or add storage."))
         case .internalError: APIRefusal(.internalError, cause: "The pool returned no task.", cure: "Check the tasks with GET /v1/tasks.")
         // No operation documents this problem, since a documented operation uses its own method.
@@ -213,7 +213,7 @@ enum OpenAPIProblems {
         "assignMachine": PoolRefusal(
             .quotaExceeded,
             """
-            Group shop can use 1024 MiB of memory, and its running virtual machines use 512 MiB. web01 needs 1024 MiB. \
+            Group shop has a quota of 1024 MiB of memory. Its running virtual machines use 512 MiB. web01 needs 1024 MiB. \
             Stop another virtual machine of the group, or ask an administrator for a larger quota: `ovm group set shop --memory 1536M`.
             """),
         "removeServer": PoolRefusal(

@@ -20,7 +20,7 @@ extension OpenAPIProblems {
             .templateNameTaken,
             "There is a template named debian12. Choose another name, or look at that template: `ovm template show debian12`."),
         "deleteTemplate": PoolRefusal(
-            .volumeInUse, "Task 12 copies from volume debian12-template1. Wait until it has ended: `ovm task watch 12`."),
+            .volumeInUse, "Task 12 is copying volume debian12-template1. Wait until the task ends: `ovm task watch 12`."),
         "cloneMachine": PoolRefusal(
             .machineNameTaken,
             "There is a virtual machine named web02. Choose another name, or look at that machine: `ovm vm show web02`."),
@@ -29,5 +29,5 @@ extension OpenAPIProblems {
     private static let repositoryNameTaken = PoolRefusal(
         .repositoryNameTaken, "There is a repository named main. Choose another name, or look at that repository: `ovm storage show main`.")
     private static let busyVolume = PoolRefusal(
-        .volumeStateForbids, "Task 12 works on volume web01-disk1. Wait until it has ended: `ovm task watch 12`.")
+        .volumeStateForbids, "Task 12 is working on volume web01-disk1. Wait until the task ends: `ovm task watch 12`.")
 }

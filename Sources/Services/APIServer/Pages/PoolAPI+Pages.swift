@@ -57,7 +57,7 @@ extension PoolAPI {
         guard case .bytes(let bytes) = reply.content else { return }
         let cost = min(1 + bytes.count / APILimits.pageCostBytes, APILimits.pageBurst)
         guard let wait = gates.pages(to: request.address, costing: cost, at: clock.now().monotonic) else { return }
-        throw Self.tooMany("Too many files of the web UI were sent to \(request.address).", wait: wait)
+        throw Self.tooMany("Too many requests for web UI files came from \(request.address).", wait: wait)
     }
 
     /// The pages may load only their own files, and no other site may show them in a frame.

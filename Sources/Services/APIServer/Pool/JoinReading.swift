@@ -61,7 +61,8 @@ struct JoinReading: Sendable {
             return try SigningRequest(pem: Array(pem.utf8))
         } catch {
             throw APIRefusal(
-                .badRequest, cause: "The signing request is refused: \(error.message)", cure: "Join again with a new EC P-256 key.")
+                .badRequest, cause: "The joining server sent an invalid certificate signing request: \(error.message)",
+                cure: "Check that it has the same version of `ovm` as the pool. Then run `ovm pool join` again.")
         }
     }
 
@@ -69,7 +70,7 @@ struct JoinReading: Sendable {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
             // The error does not repeat the secret, because answers may be logged.
             throw APIRefusal(
-                .tokenRefused, cause: "The join token's secret is not 32 bytes in base64url.",
+                .tokenRefused, cause: "The join token's secret is incomplete or damaged.",
                 cure: "Copy the whole token, or create a new one with `ovm pool token create`.")
         }
         return bytes

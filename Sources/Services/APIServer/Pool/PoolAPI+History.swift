@@ -35,7 +35,7 @@ extension PoolAPI {
         let consistency = try Self.consistency(of: request)
         let present = try await look(request, consistency) { state, _ throws(APIRefusal) in state.appliedIndex }
         guard let from = try Self.index("from", of: request) else {
-            throw APIRefusal(.badRequest, cause: "The request has no first index.", cure: "Send ?from=INDEX.")
+            throw APIRefusal(.badRequest, cause: "The parameter `from` is missing.", cure: "Send ?from=INDEX.")
         }
         let to = try Self.index("to", of: request) ?? present.document
         try Self.require(max(from, to), upTo: present.document)

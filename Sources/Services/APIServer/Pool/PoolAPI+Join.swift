@@ -88,7 +88,7 @@ extension PoolAPI {
         guard joiner.isBoundToSecret else {
             throw APIRefusal(
                 .tokenRefused, cause: "The signing request does not match the join token's secret.",
-                cure: "Join again from the server itself. If this repeats, somebody changes the request in transit: create a new token.")
+                cure: "Join again from the server itself. If this repeats, someone may be tampering with the request: create a new token.")
         }
     }
 

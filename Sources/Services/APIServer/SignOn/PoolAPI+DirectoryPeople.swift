@@ -13,7 +13,7 @@ extension PoolAPI {
     func beginSession(of person: DirectoryPerson, for request: APIRequest) async throws(APIRefusal) -> LoginDocument {
         guard person.role != .missing else {
             throw APIRefusal(
-                .forbidden, cause: "None of your groups in the directory has a role in this pool.",
+                .forbidden, cause: "None of your groups at the identity provider has a role in this pool.",
                 cure: "Ask an administrator to add you to a group that has a role.")
         }
         // The account and its groups are compared with the directory, and not shown.
@@ -38,7 +38,7 @@ extension PoolAPI {
         guard let name = person.name else {
             throw APIRefusal(
                 .forbidden, cause: "The identity provider sent no valid name for your new account.",
-                cure: "Ask an administrator to correct nameClaim in sso.json, or to create an account for you.")
+                cure: "Ask an administrator to correct `nameClaim` in sso.json, or to create an account for you.")
         }
         let role: OperatorRole = if case .role(let given) = person.role { given } else { .viewer }
         // An account with this name may exist already. It belongs to somebody else until an administrator connects it.
@@ -51,8 +51,8 @@ extension PoolAPI {
     static func unknown(_ person: DirectoryPerson) -> APIRefusal {
         let subject = APIRefusal.shown(person.identity.subject)
         return APIRefusal(
-            .forbidden, cause: "No account of this pool belongs to you (subject \(subject)).",
-            cure: "Ask an administrator to connect your account: `ovm account set NAME --sso SUBJECT`.")
+            .forbidden, cause: "No account of this pool is linked to your single sign-on identity (subject \(subject)).",
+            cure: "Ask an administrator to link your account: `ovm account set NAME --sso SUBJECT`.")
     }
 
     /// Writes a command that the directory has decided. The agent is responsible for it, because the person may not change accounts.

@@ -60,7 +60,7 @@ extension PoolAPI {
             // The answer can name its provider (RFC 9207). Another one could have sent the browser here to get the code.
             if let issuer = request.query["iss"] {
                 guard try await port.issuer() == issuer else {
-                    throw .refused(cause: "The browser came from another identity provider than the one in sso.json.")
+                    throw .refused(cause: "The identity provider that answered this login is not the `issuer` in sso.json.")
                 }
             }
             return try await port.person(of: login, code: code)

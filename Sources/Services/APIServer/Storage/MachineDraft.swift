@@ -142,7 +142,7 @@ struct MachineDraft: Sendable {
 
     private static func wrongKind(_ volume: Volume, expected: String, list: String) -> APIRefusal {
         APIRefusal(
-            .badRequest, cause: "Volume \(volume.name) has the kind \(volume.kind.rawValue), but a \(expected) is needed.",
+            .badRequest, cause: "Volume \(volume.name) cannot be used as a \(expected): its kind is `\(volume.kind.rawValue)`.",
             cure: "Choose one from `\(list)`.")
     }
 
@@ -194,7 +194,8 @@ private struct VolumeNames: Sendable {
             if !taken.contains(name), !state.isTaken(name) { return name }
         }
         throw APIRefusal(
-            .conflict, cause: "There is no free name for a volume of \(beginning).", cure: "Delete old volumes. `ovm disk ls` lists them.")
+            .conflict, cause: "The pool cannot name a new volume, because all names like \(beginning)-\(word)1 are taken.",
+            cure: "List the disks with `ovm disk ls`, and delete those that you no longer need.")
     }
 }
 

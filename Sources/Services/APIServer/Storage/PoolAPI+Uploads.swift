@@ -70,7 +70,7 @@ extension PoolAPI {
     private static func checkProtocol(of request: APIRequest) throws(APIRefusal) {
         guard let version = request.headers[ResumableUpload.versionHeader.lowercased()], version != ResumableUpload.version else { return }
         throw APIRefusal(
-            .preconditionFailed, cause: "This server does not support version \(APIRefusal.shown(version)) of the upload protocol tus.",
+            .preconditionFailed, cause: "This server does not support version \(APIRefusal.shown(version)) of the tus upload protocol.",
             cure: "Use version \(ResumableUpload.version).")
     }
 
@@ -88,7 +88,7 @@ extension PoolAPI {
             }
             guard let server = job.server else { throw Self.withoutServer(state.task(job.id)?.cause ?? "") }
             guard server == context.answeredBy else {
-                throw .elsewhere(state.server(server), request.path, "Server \(state.name(of: server)) receives this upload.")
+                throw .elsewhere(state.server(server), request.path, "Server \(state.name(of: server)) handles this upload.")
             }
             return ExpectedUpload(job: job.id, volume: volume.name, length: length, offset: 0)
         }

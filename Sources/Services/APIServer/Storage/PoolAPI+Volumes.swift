@@ -141,7 +141,7 @@ struct VolumeReading: Hashable, Sendable {
         guard given.count == 1, let origin = given.first else {
             throw APIRefusal(
                 .badRequest, cause: "The request has \(given.isEmpty ? "no source" : "several sources") for the volume.",
-                cure: "Send one of `sizeMiB`, `copyOf`, `url`, `upload` and `importFrom`.")
+                cure: "Send exactly one of `sizeMiB`, `copyOf`, `url`, `upload` or `importFrom`.")
         }
         return origin
     }
@@ -192,7 +192,8 @@ struct VolumeReading: Hashable, Sendable {
         guard !members.isEmpty else { throw withoutImages(package) }
         let names = members.prefix(8).map { APIRefusal.shown($0.name) }.joined(separator: ", ")
         throw APIRefusal(
-            .badRequest, cause: "The request selects no disk image of volume \(package.name).", cure: "Choose one with `member`: \(names).")
+            .badRequest, cause: "The request does not name one of the disk images in volume \(package.name).",
+            cure: "Choose one with `member`: \(names).")
     }
 
     static func withoutImages(_ volume: Volume) -> APIRefusal {

@@ -47,7 +47,7 @@ package final class DemoPool {
                 throw DemoError("\(settings.folder) is not empty and was not created by a demonstration. Choose another --dir.")
             }
             if !isEmpty, DemoStop.isRunning(folder: settings.folder) {
-                throw DemoError("A demonstration runs in \(settings.folder). Stop it with `ovm pool demo --dir \(settings.folder) --stop`.")
+                throw DemoError("A demo already runs in \(settings.folder). Stop it with `ovm pool demo --dir \(settings.folder) --stop`.")
             }
             DemoStorage.removeTarget(in: settings.folder)
             try manager.removeItem(atPath: settings.folder)

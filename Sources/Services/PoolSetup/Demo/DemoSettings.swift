@@ -13,7 +13,7 @@ package struct DemoSettings: Sendable {
 
     package init(servers: Int, folder: String, executable: String) throws(DemoError) {
         guard Self.serverCounts.contains(servers) else {
-            throw DemoError("\(servers) servers are not possible. Set --servers to a number from 1 to 9.")
+            throw DemoError("The demo cannot run with \(servers) servers. Set --servers to a number from 1 to 9.")
         }
         // A Unix socket's path has at most 107 bytes (unix(7)), and the host's socket is below this folder.
         guard folder.utf8.count <= 70 else {

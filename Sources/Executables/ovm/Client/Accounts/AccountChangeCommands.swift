@@ -16,8 +16,8 @@ struct AccountSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the role, the groups or the expiry of an account.",
         discussion: """
-            The changes also apply to open event streams and consoles of the account. If one change is refused, some of the other changes \
-            may already be in effect. Check the account with `ovm account show`.
+            The changes also apply to the account's open consoles and event streams (such as `ovm event watch`). If one change is refused, \
+            some of the other changes may already be in effect. Check the account with `ovm account show`.
 
               ovm account set anna --role manager
               ovm account set anna --add-group billing --remove-group shop
@@ -45,7 +45,7 @@ struct AccountSetCommand: AsyncParsableCommand {
     var expires: ExpiryArgument?
     @Option(
         help: ArgumentHelp(
-            "The user's ID (subject) at the identity provider; '' removes it. The error of `ovm login --sso` shows the ID.",
+            "Link the account to this single sign-on ID; '' removes the link. `ovm login --sso` shows unlinked users their ID.",
             valueName: "subject"))
     var sso: String?
 
@@ -100,7 +100,7 @@ struct AccountPasswordCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let account = if let name { try await client.account(name) } else { try await client.ownAccount() }
-            let old = account.isYours && account.hasPassword ? try PasswordPrompt.read("Current password of \(account.name): ") : nil
+            let old = account.isYours && account.hasPassword ? try PasswordPrompt.read("Current password for \(account.name): ") : nil
             let new = try PasswordPrompt.readNew(of: account.name)
             let changed = try await client.setPassword(of: account.name, SetPasswordRequest(password: new, oldPassword: old))
             try console.confirm(changed, "Account \(account.name) has a new password.")

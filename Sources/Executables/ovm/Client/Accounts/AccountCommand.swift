@@ -71,8 +71,8 @@ struct AccountCommand: AsyncParsableCommand {
                 Without --password, the command prints a token. The token is secret and is shown only once. With --pool-file, the command \
                 writes the token to a complete pool file instead. Give this file to the user as ~/.config/ovm/pool.json, then delete your \
                 copy.
-                A viewer without groups sees the whole pool. Other viewers see only what their groups own. To change this, use `ovm \
-                account set --sees`.
+                A viewer without groups sees the whole pool. Other viewers see only what their groups own. To change what a viewer sees, \
+                use `ovm account set --sees`.
 
                   ovm account create anna --role user --group shop --password
                   ovm account create backup --role user --expires 90d --pool-file backup.json
@@ -120,8 +120,8 @@ struct AccountCommand: AsyncParsableCommand {
             discussion: """
                 The old tokens and all sessions become invalid at once. The first account of the pool also has a certificate from `ovm \
                 pool bootstrap`. This certificate becomes invalid too.
-                If your pool file has the token of this account, it gets the new one. Otherwise, and after `ovm login`, the command prints \
-                the token, or writes it to a file with --pool-file.
+                For your own account, the command stores the new token in your pool file. For another account, or if you logged in with \
+                `ovm login`, the command prints the token. To write the token to a new pool file instead of printing it, add --pool-file.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

@@ -27,7 +27,7 @@ struct LoginCommand: AsyncParsableCommand {
     @Flag(help: "Log in with single sign-on, at the identity provider of your organisation.") var sso = false
     @Option(help: ArgumentHelp("A server of the pool. Only needed if there is no pool file.", valueName: "address"))
     var server: String?
-    @Option(help: ArgumentHelp("The expected key of the server, so that the command does not ask.", valueName: "digest"))
+    @Option(help: ArgumentHelp("The server's expected key. Skips the prompt to confirm the key.", valueName: "digest"))
     var serverKey: String?
 
     func validate() throws {
@@ -85,7 +85,7 @@ struct LoginCommand: AsyncParsableCommand {
         let key = pool.servers.map(\.key).joined()
         if let serverKey {
             guard serverKey.lowercased() == key else {
-                throw ClientError.badAnswer(cause: "The server \(address) has the key \(key), but --server-key has a different key.")
+                throw ClientError.badAnswer(cause: "The server \(address) has the key \(key), which does not match --server-key.")
             }
         } else {
             Console.note("The server \(address) has the key\n  \(key)\n")
@@ -119,7 +119,7 @@ struct LogoutCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.run(options) { client, console in
             guard let store = client.query.store, try store.read().session != nil else {
-                Console.complain("There is no session of `ovm login` to end. To revoke a token, run `ovm account token rm`.")
+                Console.complain("You are not logged in with `ovm login`. To revoke a token, run `ovm account token rm`.")
                 throw ExitCode(1)
             }
             do throws(ClientError) {

@@ -19,7 +19,7 @@ enum PasswordPrompt {
 
     /// Reads a new password. On a terminal it must be typed twice, because a typing error would lock the account's owner out.
     static func readNew(of name: String) throws -> String {
-        let password = try read("New password of \(name): ")
+        let password = try read("New password for \(name): ")
         guard PasswordRule.accepts(password) else {
             let length = PasswordRule.length
             Console.complain("The password is too short or too long. Use \(length.lowerBound) to \(length.upperBound) characters.")

@@ -12,7 +12,8 @@ struct EventCommand: AsyncParsableCommand {
             commandName: "ls", abstract: "List events, oldest first.",
             discussion: """
                 The command shows the newest events. With --since or --from, it shows the first events after that point. To \
-                continue the list later, use --since with the index of the last event. With -o json, use the value of `through`.
+                continue the list later, use --since with the index of the last event. With -o json, pass the output's `through` field to \
+                --since.
 
                   ovm event ls
                   ovm event ls --limit 200

@@ -19,7 +19,7 @@ struct AutostartArguments: ParsableArguments {
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "The delay before the pool continues with the next --start-order, 0s to 10m. Default for new virtual machines: 0s.",
+            "How long the pool waits before it starts the next machines in the order, 0s to 10m. A new machine has 0s.",
             valueName: "time"))
     var startDelay: DelayArgument?
 

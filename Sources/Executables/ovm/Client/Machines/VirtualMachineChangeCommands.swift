@@ -8,14 +8,14 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         commandName: "set", abstract: "Change the settings of virtual machines.",
         discussion: """
             You can change memory and virtual CPUs while a virtual machine runs, up to the maxmem and maxvcpus that it was started with. \
-            To take away more than half of the memory, add --force. The guest may then end programs that need more memory.
+            To take away more than half of the memory, add --force. The guest may then run out of memory and kill processes.
             --preferred "" allows all servers of the pool. If you copied the local disks of a stopped virtual machine to another server, \
             allow only that server: --preferred SERVER.
-            --add-rule and --remove-rule change rules that list virtual machines by name. If a rule selects them by tag, change the tags \
-            with `ovm vm tag`.
-            After a power failure of a server, the pool restarts the virtual machines that were running there. Those with --start-order 0 \
-            start first. When all of them run or have failed, the pool waits for their --start-delay. Then it starts those with \
-            --start-order 1, and so on.
+            --add-rule and --remove-rule change the list of names in an affinity or anti-affinity rule. If a rule selects virtual machines \
+            by tag, change the tags with `ovm vm tag`.
+            After a server loses power, the pool restarts the virtual machines that were running there. Those with --start-order 0 start \
+            first. When all of them run or have failed, the pool waits for their --start-delay. Then it starts those with --start-order 1, \
+            and so on.
             You can use --boot, --maxmem, --maxvcpus and --vnc only while the virtual machine is off. For other settings of the vm.cfg, \
             use `ovm vm edit`.
             For each virtual machine, either all changes are made or none. If you use --owner or --group, make other changes with a \

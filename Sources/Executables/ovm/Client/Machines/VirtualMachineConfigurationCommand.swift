@@ -65,8 +65,8 @@ extension VirtualMachineConfigurationCommand {
             discussion: """
                 The command prints the new text to standard output, without the comments of the old file. It warns of settings whose \
                 meaning is unclear.
-                With --for xl, keys that xl cannot read become comments, and the access w! of shared disks becomes rw. The command warns \
-                of each change.
+                With --for xl, keys that xl cannot read become comments, and the access mode `w!` (shared write) becomes `rw`. The command \
+                warns of each change.
 
                   ovm vm config convert web01.cfg > web01.xl.cfg
                 """)

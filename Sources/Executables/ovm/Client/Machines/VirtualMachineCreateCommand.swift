@@ -15,14 +15,13 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create web03 --template debian12 --disk 80G --ip 10.0.0.7/24 --gateway 10.0.0.1 --dns 10.0.0.1
 
             With -f, the pool stores your vm.cfg unchanged. Only an administrator can use settings that give access to files or programs \
-            of the server. Other accounts can use disks only in repositories, and in folders and devices that an administrator has \
-            released with `ovm pool set --release`.
+            of the server. Other accounts can use disks in repositories. For any other folder or device, an administrator must first \
+            run `ovm pool set --release`.
 
               ovm vm create -f web01.cfg
               ovm vm create web02 -f template.cfg --preferred alpha,beta --autostart off
 
-            After a power failure of a server, the pool restarts the virtual machines that were running there. --autostart off prevents \
-            this.
+            After a server loses power, the pool restarts the virtual machines that were running there. --autostart off prevents this.
             """)
 
     @OptionGroup var options: ClientOptions
@@ -44,7 +43,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var preferred: NameListArgument?
     @OptionGroup var autostart: AutostartArguments
     @Option(
-        help: ArgumentHelp("The group that shares the virtual machine (default: your only group).", valueName: "group"),
+        help: ArgumentHelp("The group that shares the virtual machine (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 
@@ -54,7 +53,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
         }
         guard file == nil else {
             guard parts.isEmpty && boot.isEmpty else {
-                throw ValidationError("A vm.cfg has all settings. Use either --file, or options such as --memory, --disk and --template.")
+                throw ValidationError("Use either --file or options such as --memory, --disk and --template, not both.")
             }
             return
         }
@@ -107,7 +106,7 @@ struct MachinePartsArguments: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The size of a new disk, such as 40G, or the name of an existing one. Repeatable.",
-            discussion: "With a template, the first size is for its first disk, and so on. A disk cannot be smaller than in the template.",
+            discussion: "With a template, the sizes apply to its disks in order. A disk cannot be smaller than in the template.",
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []
@@ -146,7 +145,7 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             On XFS and on LVM thin pools, the original can keep running. The guest of the clone then boots as if its power had failed. On \
             other storage, stop the original first.
             The clone has its own MAC addresses. Without --ssh-key, --ip or --dns, its guest keeps the host name and the fixed IP address \
-            of the original. Change both before the two guests are on one network.
+            of the original. Change the host name and the address before both guests run on the same network.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start
@@ -188,7 +187,7 @@ struct NewMachine {
     func show(_ client: PoolClient, _ console: Console) async throws {
         let name = made.machine.name
         guard isAwaited else {
-            return try console.confirm(made, "\(name) is created." + (made.task.map { " Task \($0) creates its disks." } ?? ""))
+            return try console.confirm(made, "\(name) is created." + (made.task.map { " Task \($0) is creating its disks." } ?? ""))
         }
         var result = made
         if let task = made.task {
@@ -207,7 +206,7 @@ struct NewMachine {
     /// Waits until the pool has started the virtual machine by itself. Each reason for a delay is printed once.
     private func started(_ client: PoolClient) async throws -> MachineDocument {
         let name = made.machine.name
-        return try await Interruption.explained(by: "The pool continues to start \(name). `ovm vm show \(name)` shows its status.") {
+        return try await Interruption.explained(by: "The pool is still starting \(name). `ovm vm show \(name)` shows its status.") {
             let begin = ContinuousClock.now
             var shown: String?
             while true {

@@ -19,8 +19,8 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
                 Enter the name of a disk from `ovm disk ls`, or describe the disk in the syntax of the vm.cfg. In this syntax, you can \
                 write the disk's name instead of its path.
                 You can attach a disk while the virtual machine runs, if its server can access the disk. Two running virtual machines can \
-                share a disk only if both use it read-only, or if both have the access w! for it in their vm.cfg (for a cluster file \
-                system). The command rewrites the vm.cfg, and comments in it are lost.
+                share a disk only if both use it read-only, or if both vm.cfg files set the disk's access mode to `w!` (shared write, for \
+                a cluster file system). The command rewrites the vm.cfg, and comments in it are lost.
 
                   ovm vm disk attach web01 data
                   ovm vm disk attach web01 'data,raw,xvdb,w!'
@@ -173,7 +173,7 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
             commandName: "attach", abstract: "Attach a network interface to a virtual machine.",
             discussion: """
                 You can attach an interface while the virtual machine runs, if its server has the bridge and enough free bandwidth for the \
-                rate. Without mac=, the pool assigns a permanent MAC address.
+                rate= setting. Without mac=, the pool assigns a permanent MAC address.
 
                   ovm vm nic attach web01 'bridge=xenbr0'
                   ovm vm nic attach web01 'mac=00:16:3e:01:02:03,bridge=xenbr1,rate=100Mb/s'

@@ -8,8 +8,9 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         commandName: "explain", abstract: "Show where a virtual machine would start, and why.",
         discussion: """
             The table shows the free resources of each server after the start, or the reason why a server is excluded. `ovm vm start` \
-            first looks for the servers that break the fewest soft rules. Of these, it takes the server with the highest score.
-            The score is the free part of the scarcest resource: memory, virtual CPUs, network or disk.
+            first looks for the servers that break the fewest soft rules (see `ovm rule --help`). Of these servers, it takes the server \
+            with the highest score.
+            The score is the lowest of the server's four free percentages: memory, virtual CPUs, network and disk.
             With -f, the command evaluates a vm.cfg without creating a virtual machine.
 
               ovm vm explain web01

@@ -13,8 +13,9 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
               ovm vm migrate $(ovm vm ls --server alpha --status Running -o name)
 
             The last example migrates all running virtual machines of the server alpha.
-            During the migration, the virtual machine keeps running if possible. Otherwise it is paused, and the command tells you first. \
-            A virtual machine never runs on two servers at once, even if a server or an agent fails.
+            During the migration, the virtual machine keeps running if possible. If live migration is not supported, the command warns \
+            you, and the virtual machine is paused while it migrates. A virtual machine never runs on two servers at once, even if a \
+            server or an agent fails.
             You can cancel a migration with `ovm task cancel` until the other server has taken over the virtual machine.
             """)
 

@@ -7,11 +7,11 @@ import PoolModel
 struct EndOptions: ParsableArguments {
     @Flag(
         help: """
-            Switch the virtual machine off at once, without a shutdown of the guest. Unwritten data is lost.
+            Act at once, without a shutdown of the guest. Unwritten data is lost.
             """)
     var force = false
     @Option(
-        help: ArgumentHelp("Switch the virtual machine off if the guest has not shut down after this time.", valueName: "time"))
+        help: ArgumentHelp("Continue by force if the guest has not shut down after this time.", valueName: "time"))
     var timeout: TimeArgument?
     @Flag(help: "Confirm --force for several virtual machines.")
     var yes = false
@@ -90,7 +90,7 @@ struct VirtualMachinePauseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause", abstract: "Pause virtual machines. Their memory stays allocated.",
         discussion: """
-            To continue paused virtual machines, use `ovm vm unpause`.
+            To let paused virtual machines run again, use `ovm vm unpause`.
 
               ovm vm pause web01
               ovm vm pause 'batch-*'
@@ -112,7 +112,7 @@ struct VirtualMachinePauseCommand: AsyncParsableCommand {
 /// `ovm vm unpause`
 struct VirtualMachineUnpauseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "unpause", abstract: "Continue paused virtual machines.",
+        commandName: "unpause", abstract: "Let paused virtual machines run again.",
         discussion: """
               ovm vm unpause web01
               ovm vm unpause 'batch-*'

@@ -6,14 +6,14 @@ import PoolModel
 /// `ovm vm start`
 struct VirtualMachineStartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Start virtual machines, each on its best server.",
+        commandName: "start", abstract: "Start virtual machines. The pool chooses a server for each.",
         discussion: """
             The command prints the chosen server and the reasons. If no server can run the virtual machine, the command prints a reason \
             for each server, and ends with exit status 1.
             A virtual machine with a local disk starts only on the server that has this disk. If you copied the disk to another server, \
             select that server with `ovm vm set --preferred`.
-            Two running virtual machines can share a disk only if both use it read-only, or if both have the access w! for it in their \
-            vm.cfg.
+            Two running virtual machines can share a disk only if both use it read-only, or if both vm.cfg files set the disk's access \
+            mode to `w!` (shared write, for a cluster file system).
 
               ovm vm start web01
               ovm vm start web01 --no-wait

@@ -7,14 +7,14 @@ struct VirtualMachineSuspendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "suspend", abstract: "Save the memory of virtual machines to disk, and stop them.",
         discussion: """
-            To continue suspended virtual machines, use `ovm vm resume`.
+            To let suspended virtual machines run again, use `ovm vm resume`.
 
+              ovm vm show web01    # first check where the memory will be stored
               ovm vm suspend web01
               ovm vm suspend 'batch-*' --no-wait
-              ovm vm show web01    # shows where the memory would be stored
 
-            The memory image is stored on shared storage if there is enough room. Otherwise it is stored on the server's local disk. Then \
-            only this server can resume the virtual machine, and the command warns you.
+            The memory image is stored on shared storage if there is enough room. Otherwise it is stored on the server's local disk. In \
+            that case, only that server can resume the virtual machine, and the command warns you.
             """)
 
     @OptionGroup var options: ClientOptions

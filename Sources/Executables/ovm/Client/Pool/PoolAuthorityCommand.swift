@@ -32,11 +32,11 @@ struct PoolAuthorityCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate", abstract: "Replace the certificate authority while the pool runs.",
             discussion: """
-                Use this command if somebody may have copied the authority's private key. After `ovm server remove`, the pool replaces the \
-                authority automatically. Virtual machines, connections and account tokens are not affected. Unused join tokens become \
-                invalid.
-                Programs that check servers with the certificate of the authority, such as curl, need the new certificate: `ovm pool \
-                authority show`.
+                Use this command if somebody may have copied the authority's private key. Unused join tokens become invalid. Virtual \
+                machines, connections and account tokens are not affected. You do not need this command after `ovm server remove`, which \
+                replaces the authority automatically.
+                Afterwards, print the new certificate with `ovm pool authority show`. Install it wherever you used the old one, for \
+                example in browsers or for curl.
 
                   ovm pool authority rotate --reason "a backup was stolen"
                 """)

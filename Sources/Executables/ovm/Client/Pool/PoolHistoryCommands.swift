@@ -7,9 +7,10 @@ struct PoolShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show the whole state of the pool, now or earlier.",
         discussion: """
-            Each change of the pool has an index, which `ovm event ls` shows. The pool deletes old history. If an index is too old, the \
-            error names the oldest index that you can use.
-            The output does not include the master and the vm.cfg of virtual machines.
+            Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes. The pool deletes old history. If \
+            an index is too old, the error names the oldest index that you can use.
+            The output does not show which server is the master: use `ovm pool master`. The output also omits the vm.cfg files: use `ovm \
+            vm show NAME --config`.
 
               ovm pool show
               ovm pool show --at 4711
@@ -31,10 +32,11 @@ struct PoolShowCommand: AsyncParsableCommand {
 /// `ovm pool diff`
 struct PoolDiffCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "diff", abstract: "Show the changes between two indexes.",
+        commandName: "diff", abstract: "Show the changes between two points in the pool's history.",
         discussion: """
-            Each change of the pool has an index, which `ovm event ls` shows. The command lists the changes after the first index, up to \
-            the second one. Without a second index, it lists all changes until now. Each change has its author, time and reason.
+            Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes. The command lists the changes \
+            after the first index, up to the second one. Without a second index, it lists all changes until now. Each change has its \
+            author, time and reason.
 
               ovm pool diff 4711
               ovm pool diff 4711..4800

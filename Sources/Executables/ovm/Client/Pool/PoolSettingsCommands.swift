@@ -29,16 +29,17 @@ struct PoolSetCommand: AsyncParsableCommand {
         commandName: "set", abstract: "Change the pool's settings.",
         discussion: """
             If the pool refuses one of the changes, it makes none of them. Running virtual machines are not affected: the CPU overcommit \
-            ratio applies to the next starts. After a change of the voter limit, servers gain or lose their vote one at a time. The master \
-            always keeps its vote.
+            ratio applies only to later starts.
+            Voting servers elect the master, and a majority of them must store each change. After a change of the voter limit, servers \
+            gain or lose their vote one at a time. The master always keeps its vote.
 
               ovm pool set --cpu-overcommit 6
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711
 
-            Users and managers can use disks in repositories. To let them use another folder or device for disks, release it with \
-            --release. All users can then use every file in this folder, except the disks of virtual machines that they do not see. So do \
-            not keep other files there. Virtual machines keep their disks after --unrelease.
+            Users and managers can use disks in repositories. To let them also use another folder or device for disks, use --release. \
+            Every user can then use any file in this folder, except the disks of virtual machines that the user cannot see. Keep only \
+            users' disks in such a folder. --unrelease withdraws the permission, but attached disks stay attached.
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 

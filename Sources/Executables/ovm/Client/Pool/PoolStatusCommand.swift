@@ -7,8 +7,8 @@ struct PoolStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show a summary of the pool.",
         discussion: """
-            The summary is up to date as long as a majority of the voting servers is reachable. Otherwise the command shows the last state \
-            that one server knows, and the age of this state.
+            The summary is up to date as long as a majority of the voting servers (those that elect the master) is reachable. Otherwise \
+            the command shows the last state that one server knows, and the age of this state.
             Exit status 3: no server answered, or you used --fresh and the pool has no master.
 
               ovm pool status
@@ -45,7 +45,7 @@ struct PoolMasterCommand: AsyncParsableCommand {
             let answered = try await client.master()
             try console.show(answered) { PoolText.table(of: answered.document) }
             if answered.document.master == nil {
-                throw ClientError.unreachable(cause: "\(answered.document.answeredBy.name) answers, but knows no master.")
+                throw ClientError.unreachable(cause: "\(answered.document.answeredBy.name) answers, but does not know of a master.")
             }
         }
     }

@@ -34,7 +34,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
                 try console.show(made) { made.token + "\n" }
                 if Console.isErrorTerminal, console.answers.isForPeople {
                     let roles = made.roles.joined(separator: ", ")
-                    Console.note("Token \(made.id) lets one server join (\(roles)) until \(QuantityText.time(made.expiresAt)).\n")
+                    Console.note("Token \(made.id) lets one server join until \(QuantityText.time(made.expiresAt)) (roles: \(roles)).\n")
                 }
             }
         }

@@ -7,9 +7,9 @@ struct RuleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rule", abstract: "Manage rules that keep virtual machines together or apart.",
         discussion: """
-            A rule applies to the virtual machines that you list, and to all virtual machines with one of its tags. The pool checks the \
-            rules when a virtual machine starts, resumes or migrates. A new rule does not move running virtual machines. `ovm rule ls` and \
-            `ovm rule show` report where a rule is broken.
+            A rule applies to the virtual machines that you list, and to all virtual machines with one of the rule's tags. The pool checks \
+            the rules when a virtual machine starts, resumes or migrates. A new rule does not move running virtual machines. `ovm rule ls` \
+            and `ovm rule show` report where a rule is broken.
             A hard rule excludes each server where the rule would be broken. A soft rule is a preference: the pool chooses a server that \
             breaks as few soft rules as possible.
 

@@ -87,7 +87,7 @@ struct ServerCommand: AsyncParsableCommand {
             commandName: "remove", abstract: "Remove a server from the pool.",
             discussion: """
                 The pool ignores the server from then on. To use the server in the pool again, run `ovm pool join` there with a new token. \
-                The server has seen the tokens of accounts that sent requests to it. If somebody else gets the server, replace these \
+                The server has seen the token of every account that sent it a request. If the server is sold or stolen, replace these \
                 tokens with `ovm account rotate-token`.
                 You cannot remove a server that has virtual machines: migrate or stop them first. If the server will never start again, \
                 run `ovm server declare-dead` first.

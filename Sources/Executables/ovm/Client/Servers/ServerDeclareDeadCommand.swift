@@ -8,12 +8,13 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
         commandName: "declare-dead", abstract: "Let the virtual machines of a dead server start on other servers.",
         discussion: """
             If the pool cannot reach a server, the virtual machines there have the status Unknown. They do not start on other servers, \
-            because they may still run. Use this command only if you have seen that the server is off. The command shows the last sign of \
-            life of the server, and asks for the name of the server.
-            After that, the virtual machines can start on other servers. The pool starts those that were running, unless you have set \
-            --autostart off for them.
-            If the server was on after all, these virtual machines can run twice. The server destroys its copies as soon as it reaches the \
-            pool again.
+            because they may still run. Use this command only if you have seen that the server is off. The command shows the server's last \
+            sign of life, and asks you to type the server's name.
+            After you confirm, the virtual machines can start on other servers. The pool starts those that were running, unless you have \
+            set --autostart off for them.
+            Warning: if the server is still on, its virtual machines can run on two servers at once. A virtual machine that runs twice \
+            destroys its disks. When the server reconnects, it powers off its copies of these virtual machines, but the disks may already \
+            be damaged.
             To use the server again, reboot it. If it will not return, remove it with `ovm server remove`.
 
               ovm server declare-dead charlie --reason "power supply burnt"
@@ -22,14 +23,14 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
 
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
-    @Option(help: ArgumentHelp("The server's name again, so that the command does not ask.", valueName: "name"), completion: .serverNames)
+    @Option(help: ArgumentHelp("Confirm with the server's name, and skip the prompt.", valueName: "name"), completion: .serverNames)
     var yes: String?
     @Argument(help: "The server's name.", completion: .serverNames) var name: String
 
     func validate() throws {
         guard let yes, yes != name else { return }
         throw ValidationError(
-            "The command is for server \(name), but --yes has the name \(yes). Check which server is off, then use its name for both.")
+            "--yes \(yes) does not match the server name \(name). Check which server is off, then use its name in both places.")
     }
 
     func run() async throws {

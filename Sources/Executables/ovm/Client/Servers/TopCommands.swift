@@ -50,7 +50,7 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Show the reserved resources of each virtual machine, live.",
         discussion: """
-            MEM% and VCPU% show which part of the server is reserved for the virtual machine. "-" means that the virtual machine is on no \
+            MEM% and VCPU% show how much of the server is reserved for the virtual machine. "-" means that the virtual machine is on no \
             server.
 
               ovm vm top

@@ -4,7 +4,7 @@ import ArgumentParser
 /// The period of a command that shows the load.
 struct UsagePeriodOption: ParsableArguments {
     @Option(
-        help: ArgumentHelp("The period until now, such as 90m, 2h or 30d (default: 1d).", valueName: "time"),
+        help: ArgumentHelp("How far back to look, such as 90m, 2h or 30d (default: 1d).", valueName: "time"),
         transform: { text in
             guard let seconds = QuantityText.seconds(text), (60...366 * 86_400).contains(seconds) else {
                 throw ValidationError("'\(text)' is not a period of 1 minute to 366 days. Enter a period such as 6h or 30d.")
@@ -21,7 +21,8 @@ struct ServerUsageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "usage", abstract: "Show the load of a server over time.",
         discussion: """
-            CPU and MEMORY show the average load by virtual machines, in percent of the whole server. "-" means that nothing was measured.
+            CPU and MEMORY show the average usage of the virtual machines, as a percentage of the server's capacity. "-" means that \
+            nothing was measured.
 
               ovm server usage alpha
               ovm server usage alpha --last 30d
@@ -44,7 +45,7 @@ struct VirtualMachineUsageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "usage", abstract: "Show the load of a virtual machine over time.",
         discussion: """
-            CPU and MEMORY show the average load, in percent of the virtual machine's own CPUs and memory. "-" means that the virtual \
+            CPU and MEMORY show the average load, as a percentage of the virtual machine's own CPUs and memory. "-" means that the virtual \
             machine did not run.
 
               ovm vm usage web01

@@ -60,7 +60,7 @@ struct DiskCommand: AsyncParsableCommand {
         @Argument(help: "The disk to copy.", completion: .diskNames) var original: String
         @Argument(help: "The name of the copy.") var name: String
         @Option(
-            help: ArgumentHelp("The size of the copy, if it is larger than the original.", valueName: "size"),
+            help: ArgumentHelp("A larger size for the copy (default: the original's size).", valueName: "size"),
             transform: MemoryArgument.init(text:))
         var size: MemoryArgument?
         @OptionGroup var place: VolumePlaceArguments
@@ -74,7 +74,7 @@ struct DiskCommand: AsyncParsableCommand {
 
     struct Resize: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "resize", abstract: "Make a disk larger, also while its virtual machine runs.",
+            commandName: "resize", abstract: "Make a disk larger, even while its virtual machine runs.",
             discussion: """
                 You cannot make a disk smaller. After this command, enlarge the partition and the file system in the guest.
 

@@ -19,7 +19,7 @@ struct FileSourceArguments: ParsableArguments {
         name: .customLong("sha256"), help: ArgumentHelp("The checksum that the file must have, in hexadecimal.", valueName: "digits"))
     var digest: String?
     @Option(
-        help: ArgumentHelp("The group that shares the new object (default: your only group).", valueName: "group"),
+        help: ArgumentHelp("The group that shares the new object (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 

@@ -104,7 +104,7 @@ struct ISOCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @Argument(help: "The image's name.", completion: .isoNames) var name: String
-        @Flag(help: "End the approval. Virtual machines keep the image.")
+        @Flag(help: "Withdraw the approval. Virtual machines that already use the image keep it.")
         var withdraw = false
 
         func run() async throws {

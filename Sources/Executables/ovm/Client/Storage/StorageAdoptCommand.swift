@@ -26,7 +26,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
     @Flag(help: "Only show what would be adopted, and what would be left out.")
     var dryRun = false
     @Option(
-        help: ArgumentHelp("The group that shares the new objects (default: your only group).", valueName: "group"),
+        help: ArgumentHelp("The group that shares the new objects (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 

@@ -31,7 +31,7 @@ struct StorageCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
-        @Argument(help: ArgumentHelp("The path of the folder, or GROUP/POOL of an LVM thin pool.", valueName: "path"))
+        @Argument(help: ArgumentHelp("The path of the folder, or an LVM thin pool as VOLUME_GROUP/THIN_POOL.", valueName: "path"))
         var path: String
         @Option(help: "The name: 1 to 63 characters from A-Z a-z 0-9 . _ - (default: the last part of the path).")
         var name: String?
@@ -43,7 +43,7 @@ struct StorageCommand: AsyncParsableCommand {
         func validate() throws {
             guard !path.hasPrefix("/") else { return }
             guard path.split(separator: "/", omittingEmptySubsequences: false).count == 2 else {
-                throw ValidationError("Enter the absolute path of a folder, such as /OVS, or an LVM thin pool as GROUP/POOL.")
+                throw ValidationError("Enter the absolute path of a folder, such as /OVS, or an LVM thin pool, such as vg0/thin.")
             }
         }
 
@@ -117,7 +117,7 @@ struct StorageCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var options: ClientOptions
-        @Flag(help: "List all files, also those of existing disks and CD images.")
+        @Flag(help: "List all files, including those of existing disks and CD images.")
         var all = false
         @Argument(help: "The repositories' names (default: all).", completion: .repositoryNames) var names: [String] = []
 

@@ -130,7 +130,7 @@ struct TemplateCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @Argument(help: "The template's name.", completion: .templateNames) var name: String
-        @Flag(help: "End the approval. Virtual machines that were created from the template stay.")
+        @Flag(help: "Withdraw the approval. Virtual machines that were created from the template stay.")
         var withdraw = false
 
         func run() async throws {

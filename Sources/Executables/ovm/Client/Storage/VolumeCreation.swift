@@ -10,7 +10,7 @@ struct VolumePlaceArguments: ParsableArguments {
         completion: .repositoryNames)
     var repository: String?
     @Option(
-        help: ArgumentHelp("The group that shares the new object (default: your only group).", valueName: "group"),
+        help: ArgumentHelp("The group that shares the new object (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 }

@@ -60,7 +60,7 @@ struct TaskCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The tasks' numbers (default: all open tasks).", completion: .taskNumbers) var ids: [UInt64] = []
+        @Argument(help: "The tasks' numbers (default: all unfinished tasks).", completion: .taskNumbers) var ids: [UInt64] = []
 
         func run() async throws {
             try await ClientSession.run(options) { client, console in
