@@ -99,14 +99,9 @@ package actor AgentLoop {
     /// write to the disk and one message to each peer, and reads share one round of heartbeats.
     func take(_ input: AgentInput) {
         guard input.isRequest else { return step(input) }
-        gather(input)
+        gathered.append(input)
         // A full batch of writes is passed at once, so that the disk and the peers can start while more requests are read.
-        if gathered.count >= Self.mostGathered, !input.isRead { stepGathered() }
-    }
-
-    /// Keeps a request until the end of this turn. The function causes no effects, so a port may call it in the middle of its work.
-    func gather(_ request: AgentInput) {
-        gathered.append(request)
+        if gathered.count >= Self.mostGathered, !input.isRead { return stepGathered() }
         guard gathered.count == 1 else { return }
         eventLoop.execute { self.assumeIsolated { $0.stepGathered() } }
     }
