@@ -87,7 +87,7 @@ extension VirtualMachine {
     func nextStepOfSent(_ attempts: Attempts) -> NextStep {
         guard let task else { return .wait }
         guard let attempt = attempts[.send], attempt.task == task else {
-            return .report(.failed(task, cause: "The migration was interrupted before all of the guest's memory was sent."))
+            return .report(.failed(task, cause: "The migration was interrupted before the other server took over."))
         }
         return attempt.failure.map { .report(.failed(task, cause: $0)) } ?? .wait
     }

@@ -72,7 +72,7 @@ struct MachineReading: Hashable, Sendable {
             guard (1...fastestRate).contains(rate) else {
                 throw APIRefusal(
                     .badConfiguration, cause: "A network interface in the configuration has an invalid rate: \(rate) kb/s.",
-                    cure: "Set `rate` to a value between 1 kb/s and \(fastestRate / 1_000_000) Gb/s.")
+                    cure: "Set `rate` to a value between 1Kb/s and \(fastestRate / 1_000_000)Gb/s.")
             }
             interfaces.append(
                 InterfaceRequirement(
