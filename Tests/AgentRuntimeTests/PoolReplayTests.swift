@@ -62,6 +62,21 @@ struct PoolReplayTests {
         #expect(try await replay.span(from: LogIndex(11), through: LogIndex(11)).after.digest == expected.digest)
     }
 
+    @Test("a step back begins at the nearest checkpoint, and a long jump at a snapshot")
+    func findsCheckpoints() throws {
+        var parts = PoolState().parts
+        var restored = RestoredStates()
+        restored.add(
+            try [904, 3_976, 4_744, 5_000].map { (index: UInt64) in
+                parts.appliedIndex = LogIndex(index)
+                return RestoredState(state: try PoolState(restoring: parts), term: Term(1), firstKept: LogIndex(1))
+            })
+
+        let found = [5_020, 4_980, 4_000, 903, 20_000].map { restored.nearest(to: LogIndex($0))?.index.number }
+
+        #expect(found == [5_000, 4_744, 3_976, nil, nil])
+    }
+
     @Test("steps have the principal, time, reason and events, without refused commands and entries outside the range")
     func tellsSteps() async throws {
         let past = try FakePast(snapshots: [2])
