@@ -57,7 +57,7 @@ extension Agent {
     }
 
     /// Decides by the master's state, because there is no majority. A follower with another state halts, and the master continues. A server
-    /// that does not know the master's digest also continues. The next comparison finds the difference again.
+    /// that does not know the master's digest also continues. A later comparison finds the difference again.
     private mutating func goByMaster(at index: LogIndex, _ effects: inout [AgentEffect]) {
         digests.decided(index)
         guard let own = digests.ownDigest(at: index) else { return }

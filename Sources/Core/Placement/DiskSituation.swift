@@ -58,7 +58,7 @@ package struct DiskSituation: Hashable, Sendable {
     ///
     /// Only another identity proves that the other server has another disk. Without one, that server may have lost the storage while its
     /// machine still writes there. And a server reports the identities of a limited number of devices, so this device may be missing in its
-    /// list.
+    /// list. A holder with another path counts only if the identities are equal, or if the list is full.
     package func holder(on server: ServerID, _ facts: ServerFacts) -> DiskHolder? {
         holders.first { holder in
             let own = storage(of: holder.path, on: facts)

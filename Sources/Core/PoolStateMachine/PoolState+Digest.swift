@@ -4,7 +4,7 @@ import PoolModel
 extension PoolState {
     /// The digest of the whole state. Equal states have equal digests. Different states have different digests, except in 1 of 2^64 cases.
     ///
-    /// Tags and events have their own digests, which are always up to date. So this is cheap enough to compute every 1,000 entries.
+    /// Tags and events have their own digests, which are always up to date. So the time depends mostly on the number of machines.
     package var digest: UInt64 { digest(ofMachines: machines.keys.sorted()) }
 
     /// The digest that agents compare. It covers about 1,000 machines and everything else, because all machines of a large pool would hold
