@@ -88,7 +88,9 @@ struct PoolClientTests {
         try await withClient { _, _ in
             .answer(status: 200, body: #"{"servers":[],"next":"a"}"#)
         } claim: { client, _ in
-            await #expect(throws: ClientError.badAnswer(cause: "The list at /v1/servers has no end.")) { try await client.servers() }
+            await #expect(throws: ClientError.badAnswer(cause: "The server returned too many pages for the list /v1/servers.")) {
+                try await client.servers()
+            }
         }
     }
 

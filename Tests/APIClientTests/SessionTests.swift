@@ -119,9 +119,9 @@ struct SessionTests {
         try await mail.close()
         let closed = await message(peers.address)
 
-        #expect(wrong == [peers.address, plain].map { "\($0) is not the query port of a pool's server. \(Self.cure)" })
+        #expect(wrong == [peers.address, plain].map { "\($0) does not answer like the API of an ovm server. \(Self.cure)" })
         #expect(closed?.hasPrefix("\(peers.address) cannot be reached: Connection refused. Check the address and the port") == true)
     }
 
-    private static let cure = "Use the right port, which is 4443 by default."
+    private static let cure = "Check the port (the default is 4443)."
 }

@@ -47,7 +47,7 @@ struct TaskLineTests {
 
     @Test("if the server dies during the task, the cause is shown at once")
     func showsSilence() {
-        let cause = "Server alpha went silent during the stop."
+        let cause = "Server alpha became unreachable during the stop."
         var line = TaskLine(isTerminal: false)
 
         #expect(line.text(of: task("running", "waiting for the guest to shut down"), after: .seconds(2)) != nil)

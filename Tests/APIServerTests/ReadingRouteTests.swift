@@ -162,7 +162,9 @@ struct ServerRouteTests {
         #expect(shown.machines == expected)
         #expect(listed.servers.allSatisfy { $0.machines == nil })
         #expect(
-            event.events.map(\.message) == ["Server beta is in maintenance: no new starts. Virtual machines still there: web01, web02."])
+            event.events.map(\.message) == [
+                "Server beta is in maintenance and accepts no new virtual machines. Virtual machines still on the server: web01, web02."
+            ])
     }
 
     @Test("a start that is refused because of maintenance is accepted afterwards")

@@ -37,7 +37,8 @@ struct CoreDumpTests {
         #expect(during.status == .rebooting && during.cause.contains("Its memory is being dumped on server alpha"))
         #expect(dumped.placement?.end?.dump == .made(path: "/dump/web01.core"))
         #expect(
-            try scene.machine(machine).cause.contains("The guest crashed. The guest's memory was saved to /dump/web01.core on its server."))
+            try scene.machine(machine).cause.contains("The guest crashed. The guest's memory was dumped to /dump/web01.core on its server.")
+        )
         try scene.finish("create") { _ in }
     }
 

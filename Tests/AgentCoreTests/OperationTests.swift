@@ -182,7 +182,7 @@ struct OperationTests {
         scene.elapse(.seconds(1))
 
         #expect(pause == [.pause(domain: scene.domains[0].domain)])
-        #expect(task.state == .running && task.cause.contains("For 30 s, the hypervisor has not answered the request to pause the domain"))
+        #expect(task.state == .running && task.cause.contains("The hypervisor has not answered the request to pause the domain for 30 s"))
         #expect(scene.takeOperations().map(\.operation) == [.destroy(domain: scene.domains[0].domain)])
     }
 
@@ -199,7 +199,7 @@ struct OperationTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .poweredOff && found.placement == nil)
-        #expect(found.cause == "The start was cancelled. The virtual machine does not run.")
+        #expect(found.cause == "The start was cancelled. The virtual machine is not running.")
     }
 
     @Test("a domain that is preserved after a crash stays until an operator stops the machine")

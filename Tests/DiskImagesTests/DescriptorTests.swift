@@ -27,7 +27,12 @@ struct DescriptorTests {
                 "has a part that is not supported, such as a document type"
             ),
             ("<a>\n&x;</a>", 2, "has the unknown entity &x;"), ("<a>\n\n&</a>", 3, "has an & that should be &amp;"),
-            ("<a><b></a>", 1, "ends an element that is not open"), ("<a>", 1, "ends within an element"), ("", 1, "ends within an element"),
+            (
+                "<a><b></a>", 1,
+                """
+                has a closing tag without a matching opening tag
+                """
+            ), ("<a>", 1, "ends before all elements are closed"), ("", 1, "ends before all elements are closed"),
             ("<a b=c>", 1, "has an attribute without quotation marks"), ("x<a/>", 1, "has text outside of its elements"),
             (String(repeating: "<a>", count: 40), 1, "is nested too deeply"),
         ])

@@ -59,7 +59,7 @@ struct FormatTests {
         try workshop.run("qemu-img", "create", "-q", "-f", "vmdk", "-o", "subformat=twoGbMaxExtentSparse", "parts.vmdk", "8M")
 
         for (name, message) in [
-            ("backing.qcow2", "needs another file, disk.raw. Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer"),
+            ("backing.qcow2", "depends on a backing file, disk.raw. Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer"),
             ("data.qcow2", "has its data in another file. Run"),
             ("child.vmdk", "needs another VMDK file. Run `qemu-img convert -O qcow2 DISK.vmdk new.qcow2` on a computer"),
             ("flat.vmdk", "is one of several files of a VMDK disk. Run"),
@@ -99,7 +99,7 @@ struct FormatTests {
 
         for (bytes, message) in [(dynamic, "VHD"), (vhdx, "VHDX")] {
             let text = await refusal { () throws(VolumeError) in _ = try PackageReader.contents(of: ForeignBytes(bytes)) }
-            #expect(text?.hasPrefix("disk needs another \(message) file. Merge") == true, "\(text ?? "accepted")")
+            #expect(text?.hasPrefix("disk depends on a parent \(message) file. Merge") == true, "\(text ?? "accepted")")
         }
     }
 

@@ -84,7 +84,7 @@ struct BootstrapTests {
         let outcome = try Self.bootstrap(scene, "a")
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
-        #expect(outcome.errors.contains("belongs to a pool already"))
+        #expect(outcome.errors.contains("already belongs to a pool"))
         #expect(try Self.snapshot("\(scene.folder)/a") == before)
     }
 
@@ -96,7 +96,7 @@ struct BootstrapTests {
         let outcome = try Self.bootstrap(scene, "a", address: "\(host):\(taken.port)")
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
-        #expect(outcome.errors.contains("the port is taken"))
+        #expect(outcome.errors.contains("the port is already in use"))
         #expect(try Self.snapshot(scene.folder).isEmpty)
     }
 

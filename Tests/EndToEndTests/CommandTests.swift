@@ -54,7 +54,7 @@ struct CommandTests {
         let created = try output("account create anna --role viewer --expires 90d --pool-file \(file)")
         let again = try ovm("account create anna --role viewer --pool-file \(file)")
         #expect(created.contains("gives access to the pool as anna (viewer)."))
-        #expect(again.status == 1 && again.errors.contains("exists already"))
+        #expect(again.status == 1 && again.errors.contains("already exists"))
         #expect(try FileManager.default.attributesOfItem(atPath: file)[.posixPermissions] as? Int == 0o600)
         #expect(try anna("vm", "ls").status == 0)
         #expect(try anna("account", "create", "bert", "--role", "viewer").errors.contains("may not do this"))

@@ -39,7 +39,7 @@ struct DeclareDeadTests {
         try pool.scene.eventually("charlie to destroy what it lost") { try Self.domains(on: "charlie", in: pool).isEmpty }
         try pool.scene.eventually("charlie to report why it waits") { try ovm("pool", "status").output.contains("Reboot server charlie") }
 
-        #expect(alive.status == 1 && alive.errors.contains("shut it down"), "\(alive)")
+        #expect(alive.status == 1 && alive.errors.contains("shut the server down"), "\(alive)")
         #expect(unconfirmed.status == 1 && unconfirmed.errors.contains("No sign of life from server charlie since"), "\(unconfirmed)")
         #expect(unconfirmed.errors.contains("free") && unconfirmed.errors.hasSuffix("confirm with --yes charlie.\n"), "\(unconfirmed)")
         #expect(other.status == 2, "\(other)")

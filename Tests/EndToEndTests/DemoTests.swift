@@ -87,8 +87,8 @@ struct DemoTests {
         let made = try scene.run("pool", "demo", "--dir", folder, "--once")
         let stopped = try scene.run("pool", "demo", "--dir", folder, "--stop")
 
-        #expect(made.isOneSentenceOfEach && made.errors.contains("was not created by a demonstration"), "\(made.errors)")
-        #expect(stopped.isOneSentenceOfEach && stopped.errors.contains("No demonstration was started"), "\(stopped.errors)")
+        #expect(made.isOneSentenceOfEach && made.errors.contains("does not belong to an earlier demo"), "\(made.errors)")
+        #expect(stopped.isOneSentenceOfEach && stopped.errors.contains("No demo was started"), "\(stopped.errors)")
         #expect(try BootstrapTests.snapshot(folder) == before)
     }
 

@@ -116,7 +116,9 @@ struct JoinRefusalTests {
         let outcome = try served.join(token, "bravo", clock: ahead)
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
-        #expect(outcome.errors.contains(ahead > 0 ? "ahead of" : "behind") && outcome.errors.contains("Set the clock"), "\(outcome.errors)")
+        #expect(
+            outcome.errors.contains(ahead > 0 ? "ahead of" : "behind") && outcome.errors.contains("Synchronize the clock"),
+            "\(outcome.errors)")
         #expect(!served.isThere("bravo"))
         #expect(try served.servers() == before)
     }

@@ -30,7 +30,7 @@ struct PoolRecoveryTests {
             of: pool.scene.launch(["agent", "run", "--data", pool.directory("bravo"), "--log-level", "critical"]))
 
         #expect(running.isOneSentenceOfEach && running.errors.contains("An agent already uses the data directory"), "\(running)")
-        #expect(answered.isOneSentenceOfEach && answered.errors.contains("Server bravo answers at"), "\(answered)")
+        #expect(answered.isOneSentenceOfEach && answered.errors.contains("Server bravo still answers at"), "\(answered)")
         for outcome in unconfirmed {
             #expect(outcome.status == 1 && outcome.errors.contains("Changes that only the other servers had will be lost"), "\(outcome)")
             #expect(outcome.errors.hasSuffix("confirm with --yes demo.\n"), "\(outcome)")

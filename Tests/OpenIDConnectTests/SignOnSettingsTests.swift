@@ -33,12 +33,13 @@ struct SignOnSettingsTests {
     @Test(
         "an error is named",
         arguments: [
-            ("[]", "not a JSON object"), (#"{"clientID": "ovm"}"#, "no `issuer`"), (#"{"issuer": "https://a.org"}"#, "no `clientID`"),
+            ("[]", "not a JSON object"), (#"{"clientID": "ovm"}"#, "`issuer` is missing"),
+            (#"{"issuer": "https://a.org"}"#, "`clientID` is missing"),
             (#"{"issuer": "http://a.org", "clientID": "ovm"}"#, "`issuer` is not an HTTPS address"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "unknown key `cleintSecret`"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "roles": {"it": "root"}}"#, "root is not a role"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "groups": {"it": "a b"}}"#, "a b is not a valid name"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "createsAccounts": "yes"}"#, "createsAccounts has a wrong type"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "createsAccounts": "yes"}"#, "createsAccounts has the wrong type"),
         ])
     func namesErrors(text: String, expected: String) {
         #expect(fault(text)?.contains(expected) == true, "\(fault(text) ?? "valid")")

@@ -69,7 +69,7 @@ import WireFormat
         end.send(length: length, [])
 
         try await eventually("not refused") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("a message of \(length) bytes, and the limit is 65536"))
+        #expect(scene.agent.log.endings[0].contains("too long: \(length) bytes, limit 65536"))
         try await scene.provesAgentServes()
         await scene.close()
     }
@@ -82,7 +82,7 @@ import WireFormat
         try scene.end(.bulk).send(length: length, [])
 
         try await eventually("not refused") { scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("a message of \(length) bytes, and the limit is 1048576"))
+        #expect(scene.agent.log.endings[0].contains("too long: \(length) bytes, limit 1048576"))
         try await scene.provesAgentServes()
         await scene.close()
     }

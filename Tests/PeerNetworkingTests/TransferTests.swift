@@ -312,7 +312,8 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
     @Test("a wrong member is refused, before and after the wait begins, and does not disturb the right one")
     func refusesTheWrongOne() async throws {
         try await Scene.with { scene in
-            let refusal = PeerFrame.transferEnd(TransferFailure("The target server expects this domain from another server."))
+            let refusal = PeerFrame.transferEnd(
+                TransferFailure("The target server expects this domain to arrive from a different source server."))
             let (there, here) = (try Scene.transfer(with: 2), try Scene.transfer(with: 1))
             let early = try await scene.intruder(3)
             try early.send(scene.call(as: 3))

@@ -176,8 +176,8 @@ struct FilterTests {
         }
         #expect(
             reasons == [
-                "gamma": "has CPUs that lack pse, which the guest could use on server alpha",
-                "delta": "has CPUs of another maker (B) than server alpha, where the guest ran",
+                "gamma": "has CPUs that lack pse, which the guest had on server alpha",
+                "delta": "has CPUs from a different vendor (B) than server alpha, where the guest ran",
             ])
     }
 

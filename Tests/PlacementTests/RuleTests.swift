@@ -45,8 +45,8 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(3))
         #expect(
             Self.refusals(decision) == [
-                "alpha": "kept-apart: has web01, which rule spread keeps apart from this virtual machine",
-                "beta": "kept-apart: has web02 and 2 more, which rule spread keeps apart from this virtual machine",
+                "alpha": "kept-apart: hosts web01, which rule spread keeps apart from this virtual machine",
+                "beta": "kept-apart: hosts web02 and 2 more, which rule spread keeps apart from this virtual machine",
             ])
     }
 
@@ -57,8 +57,8 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(2))
         #expect(
             Self.refusals(decision) == [
-                "alpha": "kept-together: does not have db01 (on beta), which rule pair keeps together with this virtual machine",
-                "gamma": "kept-together: does not have db01 (on beta), which rule pair keeps together with this virtual machine",
+                "alpha": "kept-together: does not host db01 (on beta), which rule pair keeps together with this virtual machine",
+                "gamma": "kept-together: does not host db01 (on beta), which rule pair keeps together with this virtual machine",
             ])
     }
 
@@ -105,8 +105,8 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.concession) == [
-                "breaks the soft rule pair: it does not have db01 (on gamma)",
-                "breaks the soft rule spread: it has web01",
+                "breaks the soft rule pair, because it does not host db01 (on gamma)",
+                "breaks the soft rule spread, because it hosts web01",
             ])
     }
 

@@ -209,8 +209,8 @@ struct AutostartTests {
 
         #expect(
             obstacle == """
-                No server is large enough: 7000 MiB of memory are needed, and the largest server has 2000 MiB. Make the virtual machine \
-                smaller: `ovm vm set large --memory 2000M`.
+                No server is large enough: the machine needs 7000 MiB of memory, but the largest server has 2000 MiB. Make the virtual \
+                machine smaller: `ovm vm set large --memory 2000M`.
                 """)
     }
 
@@ -231,10 +231,10 @@ struct AutostartTests {
         scene.apply(.startMachine(first), by: Self.master)
         let started = try obstacle(first)
 
-        #expect(room.contains("beta has 2000 MiB of memory free, 7000 MiB are needed"), "\(room)")
+        #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")
-        #expect(order == "The virtual machine starts after those with start order 1.")
-        #expect(servers == "Before this start, the pool waits briefly for server gamma.")
+        #expect(order == "The virtual machine starts after the machines with start order 1.")
+        #expect(servers == "The start is delayed briefly while the pool waits for server gamma.")
         #expect(started == "none")
     }
 

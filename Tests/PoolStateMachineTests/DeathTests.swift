@@ -41,7 +41,7 @@ struct DeathTests {
 
         #expect(outcome == .done(.none))
         #expect(freed.placement == nil && freed.status == .poweredOff)
-        #expect(freed.cause == "Server beta was declared dead while the virtual machine was placed there.")
+        #expect(freed.cause == "The machine was on server beta, which was declared dead.")
         #expect(!beta.isSessionOpen && beta.death?.boot == beta.boot)
         #expect(beta.death?.ended == [EndedPlacement(machine: pool.id, epoch: PlacementEpoch(1))])
         let placement = try #require(try pool.machine.placement)
@@ -61,7 +61,7 @@ struct DeathTests {
 
         expectRefused(outcome, .serverAlive)
         guard case .refused(let refusal) = outcome else { return }
-        #expect(refusal.message.contains("ovm server maintenance on beta") && refusal.message.contains("shut it down"))
+        #expect(refusal.message.contains("ovm server maintenance on beta") && refusal.message.contains("shut the server down"))
         #expect(pool.scene.state.servers == before)
     }
 

@@ -89,7 +89,7 @@ struct DeviceTests {
         let machine = try pool.machine
         #expect(machine.configuration.contains("disk") && machine.deviceChange == nil && machine.task == nil)
         #expect(machine.requirements.diskPaths == ["/OVS/web.img", "/OVS/data.img"] && machine.status == .running)
-        #expect(pool.task(task)?.state == .done && pool.task(task)?.cause == "Disk xvdb is attached.")
+        #expect(pool.task(task)?.state == .done && pool.task(task)?.cause == "Disk xvdb was attached.")
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -120,7 +120,7 @@ struct DeviceTests {
         pool.scene.observe(pool.id, .deviceChanged(task))
 
         #expect(during == 1_000 && pool.rates == 0)
-        #expect(pool.task(task)?.cause == "Interface 00:16:3e:00:00:01 is detached, by force.")
+        #expect(pool.task(task)?.cause == "Interface 00:16:3e:00:00:01 was detached by force.")
         #expect(pool.scene.state.inconsistency == nil)
     }
 

@@ -143,8 +143,8 @@ struct MachineVolumeTests {
         expectRefused(refused, .noServerFits)
         #expect(
             Self.message(refused) == """
-                No server is large enough: 9000 MiB of memory are needed, and the largest server has 8000 MiB. Create virtual machine now \
-                with at most `--memory 8000M`, or without `--start`.
+                No server is large enough: the machine needs 9000 MiB of memory, but the largest server has 8000 MiB. Create virtual \
+                machine now with at most `--memory 8000M`, or without `--start`.
                 """)
         let smaller = "Make the virtual machine smaller: `ovm vm set later --memory 8000M`."
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")
@@ -163,7 +163,7 @@ struct MachineVolumeTests {
         let migration = pool.scene.apply(.migrateMachine(machine.id, MigrationWish()))
 
         let refusals = verdicts.map { if case .refused(let refusal) = $0.finding { refusal.message } else { "" } }
-        #expect(refusals == ["", "", "does not see the repository main, which has /repo/disks/data.img"])
+        #expect(refusals == ["", "", "does not see the repository main, which contains /repo/disks/data.img"])
         _ = try pool.scene.task(migration)
         #expect(pool.scene.state.settings.sharedPaths.isEmpty)
         let target = pool.scene.state.machines[machine.id]?.migration?.target

@@ -208,7 +208,7 @@ struct OperationTests {
 
         expectRefused(refused, .forceNeeded)
         guard case .refused(let refusal) = refused else { return }
-        #expect(refusal.message.contains("runs with 6000 MiB of memory") && refusal.message.contains("ovm vm set web --memory 32M --force"))
+        #expect(refusal.message.contains("from 6000 MiB to 32 MiB") && refusal.message.contains("ovm vm set web --memory 32M --force"))
         #expect(kept == Mebibytes(6_000) && least == Mebibytes(32))
         #expect(pool.scene.apply(.changeMachine(pool.id, MachineChange(memory: Mebibytes(1)))) == .done(.none))
     }
@@ -238,7 +238,7 @@ struct OperationTests {
 
         #expect(unpause.message.contains("cannot be unpaused: it is Running on server"))
         #expect(reboot.message.contains("cannot be rebooted: it is Paused"))
-        #expect(reboot.message.hasSuffix("It can be unpaused: `ovm vm unpause web`."))
-        #expect(start.message.hasSuffix("It can be unpaused: `ovm vm unpause web`."))
+        #expect(reboot.message.hasSuffix("The machine can be unpaused: `ovm vm unpause web`."))
+        #expect(start.message.hasSuffix("The machine can be unpaused: `ovm vm unpause web`."))
     }
 }

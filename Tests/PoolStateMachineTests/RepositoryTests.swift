@@ -33,7 +33,7 @@ struct RepositoryTests {
         pool.scene.report(broken, .failed(cause: "The folder does not exist. Create it first."))
 
         #expect(pool.scene.state.repositories.count == 1)
-        #expect(try pool.task(same).state == .failed && pool.task(same).cause.contains("already the repository main"))
+        #expect(try pool.task(same).state == .failed && pool.task(same).cause.contains("already in the pool as repository main"))
         #expect(try pool.task(broken).cause == "The folder does not exist. Create it first.")
         #expect(pool.scene.state.inconsistency == nil)
     }

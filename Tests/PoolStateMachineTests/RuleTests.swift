@@ -19,7 +19,7 @@ struct RuleTests {
         guard case .refused(let refusal) = outcome else { return }
         #expect(
             refusal.message.contains(
-                "alpha has a, which rule spread keeps apart from this virtual machine; beta has b, which rule spread keeps"))
+                "alpha hosts a, which rule spread keeps apart from this virtual machine; beta hosts b, which rule spread keeps"))
     }
 
     @Test("a member on an unreachable server still counts there")
@@ -104,7 +104,7 @@ struct RuleTests {
         try scene.start(machines[1])
 
         let placed = try #require(scene.state.events.events.last { $0.kind == "vm-placed" })
-        #expect(placed.text.hasSuffix("; this server breaks the soft rule spread: it has a."))
+        #expect(placed.text.hasSuffix(". The chosen server breaks the soft rule spread, because it hosts a."))
     }
 
     @Test(

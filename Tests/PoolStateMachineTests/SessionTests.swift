@@ -235,10 +235,13 @@ struct ServerStateTests {
         scene.apply(.maintenance(server: PoolScene.one, isOn: true))
 
         let names = (11...20).map { "web\($0)" }.joined(separator: ", ")
-        #expect(empty == "Server alpha is in maintenance: no new starts. No virtual machine is left there.")
+        #expect(empty == "Server alpha is in maintenance and accepts no new virtual machines. No virtual machine is left on the server.")
         #expect(
             scene.state.events.events.last?.text
-                == "Server alpha is in maintenance: no new starts. Virtual machines still there: \(names) and 2 more.")
+                == """
+                Server alpha is in maintenance and accepts no new virtual machines. Virtual machines still on the server: \(names) and \
+                2 more.
+                """)
     }
 
     @Test("a server with machines cannot be removed, nor can the last server")

@@ -49,8 +49,8 @@ struct SettingsTests {
         let events = scene.state.events.events.filter { $0.index == scene.state.appliedIndex }
         #expect(
             events.map(\.text) == [
-                "The overcommit ratio of CPUs is 6 now; it was 4.", "At most 3 servers vote now; the limit was 5.",
-                "A lost voting server is now replaced after 3600 s, instead of 600 s.",
+                "The CPU overcommit ratio was changed from 4 to 6.", "The limit of voting servers was changed from 5 to 3.",
+                "An unreachable voting server is now replaced after 3600 s, instead of 600 s.",
             ])
         #expect(events.allSatisfy { $0.kind == "setting-changed" && $0.objectKind == "pool" && $0.object == "test" })
         #expect(events.allSatisfy { $0.principal == "operator root" && $0.reason == "two sites" && $0.time == scene.state.poolTime })

@@ -20,13 +20,13 @@ struct ShrinkingServerTests {
         let sentence = Self.change(&scene, total: 4_500)
         let start = scene.apply(.startMachine(other))
 
-        #expect(sentence.contains("has 2500 MiB of memory for virtual machines"), "\(sentence)")
+        #expect(sentence.contains("CPUs and 2500 MiB of memory for virtual machines"), "\(sentence)")
         #expect(sentence.contains("The server is short by 500 MiB: its virtual machines need 3000 MiB."), "\(sentence)")
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == Mebibytes(500))
         #expect(scene.state.machines[running] == before)
         expectRefused(start, .noServerFits)
         guard case .refused(let refusal) = start else { return }
-        #expect(refusal.message.contains("alpha has 0 MiB of memory free, 500 MiB are needed"), "\(refusal.message)")
+        #expect(refusal.message.contains("alpha has 0 MiB of memory free, but the machine needs 500 MiB"), "\(refusal.message)")
     }
 
     @Test("an event says when the reservations fit again")
@@ -40,7 +40,8 @@ struct ShrinkingServerTests {
         let more = Self.change(&scene, total: 6_000)
 
         #expect(less.contains("is short by 400 MiB"), "\(less)")
-        #expect(enough.hasSuffix("CPUs. The server has enough memory again for its virtual machines, which need 3000 MiB."), "\(enough)")
+        #expect(
+            enough.hasSuffix("machines. The server has enough memory again for its virtual machines, which need 3000 MiB."), "\(enough)")
         #expect(more.hasSuffix("CPUs."), "\(more)")
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == .zero)
     }

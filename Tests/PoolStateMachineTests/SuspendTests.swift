@@ -210,7 +210,7 @@ struct SuspendTests {
         var pool = try Suspended()
         let task = try pool.task(.resumeMachine(pool.id))
         pool.scene.apply(.cancelTask(task))
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "The start was cancelled. The virtual machine does not run."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: "The start was cancelled. The virtual machine is not running."))
         #expect(try pool.machine.status == .suspended && pool.machine.imagePhase == .whole)
     }
 
@@ -223,7 +223,7 @@ struct SuspendTests {
         pool.scene.open(server, boot: 9)
 
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("the guest boots at the next start"))
+        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("the next start will boot the guest"))
         _ = try pool.scene.start(pool.id)
         #expect(try pool.machine.placement?.image == nil)
     }

@@ -66,7 +66,8 @@ struct VolumeTests {
         pool.scene.report(first, .failed(cause: "It failed. Try again."))
 
         expectRefused(second, .storageFull)
-        #expect(Self.message(second).contains("has 2500 MiB free, and unfinished tasks need 2000 MiB of that. 1000 MiB are needed."))
+        #expect(
+            Self.message(second).contains("has 2500 MiB free, and unfinished tasks need 2000 MiB of that. This request needs 1000 MiB."))
         _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("second"))))
         #expect(pool.scene.state.inconsistency == nil)
     }

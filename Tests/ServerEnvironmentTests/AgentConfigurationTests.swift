@@ -52,7 +52,7 @@ struct AgentConfigurationTests {
 
             #expect(
                 error?.message
-                    == "The data directory \(directory.path) belongs to no pool. Run `ovm pool bootstrap` or `ovm pool join` first.")
+                    == "The data directory \(directory.path) does not belong to a pool. Run `ovm pool bootstrap` or `ovm pool join` first.")
         }
     }
 
@@ -94,7 +94,7 @@ struct AgentConfigurationTests {
         for (key, value, reason) in cases {
             let error = try written { $0[key] = value }
 
-            #expect(error == "agent.json cannot be used: \(reason). Correct it, or restore it from a copy.", "\(key)")
+            #expect(error == "agent.json cannot be used: \(reason). Correct the file, or restore it from a backup.", "\(key)")
         }
     }
 

@@ -57,7 +57,7 @@ struct FolderTests {
         let error = await ServedHost.start(folder).outcome()
 
         #expect(error == .socketPathTooLong(path: folder.socket))
-        #expect(error?.message.contains("has 140 bytes, and a socket takes at most 100. Choose a shorter data directory") == true)
+        #expect(error?.message.contains("has 140 bytes, but the limit is 100. Choose a shorter data directory") == true)
     }
 
     @Test("the socket file of an ended process is replaced")

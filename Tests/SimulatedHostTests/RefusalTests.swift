@@ -33,7 +33,7 @@ struct RefusalTests {
         let exact = scene.perform(.createPaused(try Scene.specification(1, memory: 62 * 1_024)))
 
         #expect(refused == .failed(cause: "There is not enough free memory: 63489 MiB needed, 63488 MiB free."))
-        #expect(none == .failed(cause: "A domain needs memory, and this one asks for none."))
+        #expect(none == .failed(cause: "The domain is configured with no memory."))
         #expect(exact == .done)
         #expect(scene.model.freeMemory == .zero)
     }

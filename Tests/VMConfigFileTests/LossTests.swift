@@ -49,7 +49,9 @@ struct LossTests {
 
         #expect(configuration.warnings == [] && forPool.warnings == [])
         #expect(forXL.warnings.map { [$0.line, $0.column] } == [[3, 11], [3, 26]])
-        #expect(forXL.warnings.first?.message == "The disk xvdb is shared. xl does not know the access w!, so the new text has rw.")
+        #expect(
+            forXL.warnings.first?.message
+                == "The disk xvdb is shared. xl does not support the access mode w!, so the converted file uses rw.")
         #expect(!forXL.text.contains("!"))
     }
 

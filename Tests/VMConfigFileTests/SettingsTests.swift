@@ -110,9 +110,15 @@ struct SettingsTests {
             ("type = 'hvm'; vcpus = 129", 2, 23, "Type hvm allows up to 128 virtual CPUs, not 129."),
             (
                 "on_reboot = 'rename-restart'", 2, 13,
-                "The pool does not support on_reboot = \"rename-restart\". Instead, it restarts the machine without keeping the old domain."
+                """
+                The pool does not support on_reboot = \"rename-restart\". Instead, the pool restarts the machine without keeping the old \
+                domain.
+                """
             ),
-            ("on_crash = 'soft-reset'", 2, 12, "The pool does not support on_crash = \"soft-reset\". Instead, it restarts the machine."),
+            (
+                "on_crash = 'soft-reset'", 2, 12,
+                "The pool does not support on_crash = \"soft-reset\". Instead, the pool restarts the machine."
+            ),
             (
                 "on_watchdog = 'restart'", 2, 15,
                 "The pool does not support on_watchdog = \"restart\". For this event, the pool uses `on_crash`."

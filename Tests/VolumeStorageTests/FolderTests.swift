@@ -49,7 +49,7 @@ struct FolderTests {
 
         let result = await scene.perform(.create(scene.volume("disks/web.img"), size: Mebibytes(1)), attempt(5))
 
-        #expect(result.cause?.contains("exists already") == true)
+        #expect(result.cause?.contains("already exists") == true)
         #expect(read(scene.path("disks/web.img")) == "mine")
         #expect(scene.names() == ["web.img"])
     }

@@ -57,7 +57,7 @@ import XenAdapter
                 try folder.dump(name: "web", bytes: 5 << 29, time: 0) { (_) throws(FileFailure) in Issue.record("it was begun") }
             }
 
-            #expect(failure?.reason.contains("has 3072 MiB free, but the dump needs 2616 MiB plus 512 MiB reserve") == true)
+            #expect(failure?.reason.contains("has 3072 MiB free, but the dump needs 2616 MiB plus a reserve of 512 MiB") == true)
             #expect(try files(path) == [])
         }
     }

@@ -38,7 +38,7 @@ import XenAdapter
         let plan = try Scene.plan("disk = ['phy:/dev/vg/a,xvda,w', '\(disk)']", type: .hvm)
 
         #expect(!plan.deviceModel.isRestricted)
-        #expect(plan.warnings.last?.sentence.hasPrefix("The device model runs as root, without restrictions") == true)
+        #expect(plan.warnings.last?.sentence.hasPrefix("The device model (QEMU) runs as root, without restrictions") == true)
         #expect(plan.warnings.last?.sentence.contains("xvdb") == true)
     }
 

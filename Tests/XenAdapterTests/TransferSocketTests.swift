@@ -229,7 +229,7 @@ private func openSockets() throws -> Set<String> {
                 socket.finish()
                 return .done
             }
-            #expect(result == .failed(cause: "The copy of the virtual machine's memory was interrupted. Repeat the migration."))
+            #expect(result == .failed(cause: "The transfer of the virtual machine's memory was interrupted. Repeat the migration."))
         }
     }
 

@@ -59,7 +59,7 @@ final class ConsoleStreamHandler: ChannelDuplexHandler {
             conclude(unexplained)
             finish(nil)
         case is ChannelShouldQuiesceEvent:
-            finish(.lost(cause: "The agent that shows the console is stopping."))
+            finish(.lost(cause: "The agent that serves the console is stopping."))
         default: context.fireUserInboundEventTriggered(event)
         }
     }

@@ -139,7 +139,8 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         // Count silence only while this side reads. Otherwise it could not notice an answer.
         if isReadAsked { silence += 1 }
         if silence >= Self.silentPulses {
-            context.fireUserInboundEventTriggered(ConsoleEnded(.lost(cause: "The console connection is lost: no answer for a minute.")))
+            context.fireUserInboundEventTriggered(
+                ConsoleEnded(.lost(cause: "The console connection was lost: the other side has not answered for a minute.")))
             return context.close(promise: nil)
         }
         if end == .server, context.channel.isWritable { send(.ping, ByteBuffer(), context) }

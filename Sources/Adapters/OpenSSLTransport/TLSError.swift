@@ -34,7 +34,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
             Also compare the clocks of both servers.
             """
         case .alertReceived(let alert):
-            "The peer ended the connection (\(alert)). The log of the peer has the cause."
+            "The peer ended the connection (\(alert)). Look for the cause in the peer's log."
         case .handshakeFailed(let queue):
             "The TLS handshake failed\(queue.clause). Check that the port is right and that both sides use the same TLS version."
         case .handshakeTimedOut(let time):

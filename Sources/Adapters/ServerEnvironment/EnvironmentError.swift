@@ -10,7 +10,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
     case inUse(path: String)
     /// The directory does not belong to a pool yet.
     case notFounded(path: String)
-    /// The directory belongs to a pool already.
+    /// The directory already belongs to a pool.
     case alreadyFounded(path: String)
     /// agent.json is invalid.
     case badConfiguration(path: String, reason: String)
@@ -35,18 +35,18 @@ package enum EnvironmentError: Error, Hashable, Sendable {
         case .inUse(let path):
             "An agent already uses the data directory \(path). Stop that agent first, or choose another data directory."
         case .notFounded(let path):
-            "The data directory \(path) belongs to no pool. Run `ovm pool bootstrap` or `ovm pool join` first."
+            "The data directory \(path) does not belong to a pool. Run `ovm pool bootstrap` or `ovm pool join` first."
         case .alreadyFounded(let path):
             """
-            The data directory \(path) belongs to a pool already, and is never overwritten. To start its agent, run \
+            The data directory \(path) already belongs to a pool and will not be overwritten. To start its agent, run \
             `systemctl enable --now ovm-agent`. For another pool, choose another data directory. If the pool no longer exists, you can \
             delete this directory instead.
             """
         case .badConfiguration(let path, let reason):
-            "\(path) cannot be used: \(reason). Correct it, or restore it from a copy."
+            "\(path) cannot be used: \(reason). Correct the file, or restore it from a backup."
         case .outdated(let path, let runs, let server):
             """
-            The data directory \(path) is an old copy. It lacks data that this server has confirmed to the pool. \
+            The data directory \(path) is an old copy. The directory lacks changes that this server had already stored for the pool. \
             On another server, run `ovm server remove \(server)`. Then, on this server, rename \(path) and run `ovm pool join`. \
             If this is the pool's only server, run `rm -r \(runs)` instead, and start the agent. Changes made after the copy are lost.
             """

@@ -23,7 +23,7 @@ package enum ListeningObstacle: Hashable, Sendable {
     package var cause: String {
         switch self {
         case .unknownHost(let reason): "the host name cannot be resolved here (\(reason))"
-        case .portTaken: "the port is taken"
+        case .portTaken: "the port is already in use"
         case .foreignAddress: "the address does not belong to this server"
         case .refused(let reason): "the system refused the address (\(reason))"
         }

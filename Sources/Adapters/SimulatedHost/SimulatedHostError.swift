@@ -18,7 +18,7 @@ package enum SimulatedHostError: Error, Hashable, Sendable {
         switch self {
         case .socketPathTooLong(let path):
             """
-            The socket path \(path) has \(path.utf8.count) bytes, and a socket takes at most \(SimulatedHostLimits.socketPathBytes). \
+            The socket path \(path) has \(path.utf8.count) bytes, but the limit is \(SimulatedHostLimits.socketPathBytes). \
             Choose a shorter data directory (with --data, or --dir for a demo).
             """
         case .notPrivate(let path, let mode):

@@ -11,7 +11,8 @@ extension VolumeStorage {
 
     package func receive(_ bytes: [UInt8], at offset: Int64, for job: TaskID) async throws(VolumeError) -> Int64 {
         guard let upload = memory.withLock({ $0.uploads[job] }) else {
-            throw VolumeError(.unknownUpload, "The server expects no upload for task \(job). Look at the task with `ovm task show \(job)`.")
+            throw VolumeError(
+                .unknownUpload, "The server is not expecting an upload for task \(job). Look at the task with `ovm task show \(job)`.")
         }
         do throws(StorageStop) {
             return try await threads.run { (_) throws(StorageStop) in try upload.append(bytes, at: offset) }

@@ -66,7 +66,7 @@ extension Agent {
             return halt(
                 """
                 The pool data on this server (server \(identity.server)) differs from the data on the Server Pool Master \
-                (server \(leader)), at log entry \(index). Neither version is on a majority of the voting servers. Copy both data \
+                (server \(leader)), at log entry \(index). Neither version matches a majority of the voting servers. Copy both data \
                 directories for analysis. Then run `ovm server remove` on another server, and join this server again with an empty data \
                 directory (`ovm pool join`).
                 """, &effects)

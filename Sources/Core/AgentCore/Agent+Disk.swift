@@ -38,7 +38,7 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                The disk of this server needs more than \(limit.wholeNanoseconds / 1_000_000) ms for a write. On slow disks, the election \
+                The disk of this server takes more than \(limit.wholeNanoseconds / 1_000_000) ms for a write. On slow disks, the election \
                 of a Server Pool Master takes many seconds. Move the agent's data directory to a faster disk, or reduce the load on this \
                 disk.
                 """))

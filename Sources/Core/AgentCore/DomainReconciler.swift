@@ -184,7 +184,7 @@ struct DomainReconciler: Sendable {
         let limit = pass.limits.patience(with: attempt.operation, machine.reserved.memory)
         guard pass.now - attempt.began >= limit, operations[attempt.id]?.isSilenceLogged == false else { return }
         operations[attempt.id]?.isSilenceLogged = true
-        let silence = "For \(limit.components.seconds) s, the hypervisor has not answered \(attempt.operation.words)."
+        let silence = "The hypervisor has not answered \(attempt.operation.words) for \(limit.components.seconds) s."
         effects.append(.notice(.error, "Virtual machine \(machine.name): \(silence)"))
     }
 
@@ -209,8 +209,8 @@ struct DomainReconciler: Sendable {
                 .notice(
                     .warning,
                     """
-                    The agent destroys domain \(domain.domain) (\(domain.name)): this server was declared dead, and another server may run \
-                    the virtual machine now.
+                    The agent is destroying domain \(domain.domain) (\(domain.name)), because this server was declared dead. The virtual \
+                    machine may now be running on another server.
                     """))
             var own = attempts[key] ?? Attempts()
             begin(.destroy(domain: domain.domain), for: nil, key, &own, at: now, &effects)

@@ -21,8 +21,8 @@ package struct DomainRestorer: Hashable, Sendable {
             return "The service \(name) is still restoring domains on server \(server). The agent continues when the service is done."
         }
         return """
-            The service \(name) on server \(server) saves and restores domains without the pool. After a reboot, a virtual machine \
-            could run twice. Run `\(switchOffCommand)` on that server.
+            The service \(name) on server \(server) saves and restores domains outside the pool's control. After a reboot, a virtual \
+            machine could run twice. Run `\(switchOffCommand)` on that server.
             """
     }
 }

@@ -70,7 +70,7 @@ extension Agent {
         if session.wasOpened || session.number != nil, server.run != identity.run {
             halt(
                 """
-                Another agent runs as server \(server.name) and has opened session \(server.session), so this agent stops. \
+                Another agent runs as server \(server.name) and has connected to the pool, so this agent stops. \
                 This server or its data directory was probably copied. Switch off the copy, then start this agent again.
                 """, &effects)
             return false
@@ -96,8 +96,8 @@ extension Agent {
         guard server.boot != nil, server.boot != identity.boot, let stray = domains.first(where: { $0.ownership?.pool == identity.pool })
         else { return nil }
         return """
-            After server \(server.name) was rebooted, a program other than ovm started domain \(stray.domain) \
-            (\(stray.name.prefix(80))) of the pool. Run `xl destroy \(stray.domain)` on that server, and disable that program.
+            After server \(server.name) was rebooted, a program other than ovm started domain \(stray.domain) (\(stray.name.prefix(80))), \
+            which is a virtual machine of the pool. Run `xl destroy \(stray.domain)` on that server, and disable that program.
             """
     }
 
@@ -120,8 +120,8 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The service \(restorer.name) was switched on. It restores domains without the pool, so this server cannot return to \
-                    the pool after the next boot. Switch the service off: `\(command)`.
+                    The service \(restorer.name) was enabled. The service restores domains outside the pool's control, so this server \
+                    could not return to the pool after the next boot. Disable the service: `\(command)`.
                     """))
         }
     }

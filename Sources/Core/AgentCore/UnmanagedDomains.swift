@@ -70,7 +70,7 @@ extension Agent {
                     isPlaced ? .error : .warning,
                     """
                     Domain \(stray.domain) (\(name)) belongs to virtual machine \
-                    \(machine?.name.text ?? "number \(stray.machine)"), but was started without the pool. Shut the domain down with `xl`. \
+                    \(machine?.name.text ?? "number \(stray.machine)"), but was not started by the pool. Shut the domain down with `xl`. \
                     Until then, the virtual machine \
                     \(isPlaced ? "has two domains that use the same disks" : "cannot start").
                     """))

@@ -99,9 +99,9 @@ extension VirtualMachine {
     }
 
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {
-        if let step = step(towards: operation) { return "It can be \(step.participle): `ovm vm \(step.rawValue) \(name)`." }
+        if let step = step(towards: operation) { return "The machine can be \(step.participle): `ovm vm \(step.rawValue) \(name)`." }
         if status == .unknown, let server {
-            return server.isHeard ? "Look at its server first: `ovm server show \(server.name)`." : server.cureOfSilence
+            return server.isHeard ? "Check the machine's server first: `ovm server show \(server.name)`." : server.cureOfSilence
         }
         if let task { return "Wait until the current operation is done: `ovm task watch \(task)`." }
         return "To see the allowed operations, run `ovm vm show \(name)`."

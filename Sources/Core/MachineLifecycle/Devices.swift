@@ -44,8 +44,8 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            \(operation.subject) of virtual machine \(name) cannot change its CD while the machine runs: only HVM machines support \
-            that. Stop the virtual machine first (`ovm vm stop \(name)`), or detach the drive and attach another one.
+            \(operation.subject) of virtual machine \(name) cannot change its CD while the machine runs, because the machine is not HVM. \
+            Stop the virtual machine first (`ovm vm stop \(name)`), or detach the drive and attach another one.
             """)
     }
 
@@ -69,7 +69,8 @@ extension VirtualMachine {
         if let attempt = attempts[.changeDevice], attempt.task == task, attempt.result == .done, let task {
             return .report(.deviceChanged(task))
         }
-        return giveUp(attempts[.changeDevice], otherwise: "The devices of a paused virtual machine cannot change. Unpause it first.")
+        return giveUp(
+            attempts[.changeDevice], otherwise: "The devices of a paused virtual machine cannot be changed. Unpause the machine first.")
     }
 }
 

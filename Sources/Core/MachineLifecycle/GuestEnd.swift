@@ -18,7 +18,7 @@ extension VirtualMachine {
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let cause = """
                 \(end.reason.sentence) Its domain is kept on server \(step.server.name), as configured. Stop the virtual machine to free \
-                the memory.
+                its memory.
                 """
             step.endTask(.failed, cause: cause)
             step.explain(cause)
@@ -42,8 +42,8 @@ extension VirtualMachine {
             step.note(
                 .machineCoreDumpFailed,
                 """
-                The memory of virtual machine \(name) could not be dumped on server \(step.server.name): \(cause) The domain is destroyed \
-                without a dump.
+                The memory of virtual machine \(name) could not be dumped on server \(step.server.name): \(cause) The domain will be \
+                destroyed without a dump.
                 """)
         }
         return step
@@ -70,7 +70,8 @@ extension VirtualMachine {
         } else if isRestartWanted(placement, reason) {
             if let sighting {
                 step.endPlacement(
-                    .off(.failed), task: .failed, cause: PoolLimits.bounded("\(cause) The virtual machine is not restarted: \(sighting)."))
+                    .off(.failed), task: .failed,
+                    cause: PoolLimits.bounded("\(cause) The virtual machine was not restarted, because \(sighting)."))
             } else {
                 step.restart(placement, cause: cause)
             }

@@ -161,8 +161,8 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                Keep server \(name) off, because the pool was recovered without it. Run `ovm server declare-dead \(name)`, then \
-                `ovm server remove \(name)`. Then the server can join again with an empty data directory.
+                The pool was recovered without server \(name). Keep that server switched off. Run `ovm server declare-dead \(name)`, then \
+                `ovm server remove \(name)`. Afterwards, the server can join again with an empty data directory.
                 """
         }
         let start = "Start the agent of server \(name) (`systemctl start ovm-agent`)"

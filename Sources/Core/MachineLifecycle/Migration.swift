@@ -19,8 +19,8 @@ extension VirtualMachine {
             throw Refused(
                 .machineStateForbids,
                 """
-                Other servers still have \(leftovers.count) copies of virtual machine \(name) from earlier migrations. Start the agents \
-                on those servers. They delete the copies. Then try again.
+                Other servers still have \(leftovers.count) copies of virtual machine \(name) from earlier migrations. Start the agents on \
+                those servers, wait until they have deleted the copies, then try again.
                 """)
         }
     }
@@ -37,7 +37,7 @@ extension VirtualMachine {
             isLive
             ? "while the guest keeps running"
             : "with downtime, because server \(from) cannot live-migrate \(requirements.domainType.rawValue) guests"
-        let cause = "The virtual machine migrates from server \(from) to server \(to.name), \(manner)."
+        let cause = "The virtual machine is migrating from server \(from) to server \(to.name), \(manner)."
         step.begin(task, .migrate, cause: cause)
         step.explain(cause, isNoted: false)
         step.note(.machineMigrating, "Virtual machine \(name) will migrate from server \(from) to server \(to.name), \(manner).")
@@ -55,7 +55,7 @@ extension VirtualMachine {
             MachinePlacement(
                 server: migration.target, epoch: migration.epoch, session: migration.session, domain: .notStarted(.migration),
                 order: MachineOrder(.start, task: task)))
-        let cause = "The guest's memory is on server \(to) now, and the guest resumes there."
+        let cause = "The guest's memory was copied to server \(to), and the guest is resuming there."
         step.proceed(cause: cause)
         step.explain(cause, isNoted: false)
         step.note(.machineMigrated, "Virtual machine \(name) has migrated from server \(from) to server \(to).")
@@ -87,7 +87,7 @@ extension VirtualMachine {
     func nextStepOfSent(_ attempts: Attempts) -> NextStep {
         guard let task else { return .wait }
         guard let attempt = attempts[.send], attempt.task == task else {
-            return .report(.failed(task, cause: "The migration was interrupted before the other server took over."))
+            return .report(.failed(task, cause: "The migration was interrupted before the target server took over."))
         }
         return attempt.failure.map { .report(.failed(task, cause: $0)) } ?? .wait
     }
@@ -128,8 +128,8 @@ extension VirtualMachine {
         if let failure = attempt.failure { return failed(failure) }
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
-        case nil: return failed("The received domain is missing on the target server.")
-        default: return failed("The received domain should be paused on the target server, but is not.")
+        case nil: return failed("The migrated domain is missing on the target server.")
+        default: return failed("The migrated domain was not paused on the target server, as the migration requires.")
         }
     }
 
@@ -154,7 +154,8 @@ extension MachineStep {
         note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) failed: \(cause)")
         guard machine.status == .migrating else { return }
         // The guest may still be suspended for the last part of the transfer. Its server reports when it runs again.
-        explain("Server \(server.name) resumes the guest, because the migration to server \(target) failed: \(cause)", isNoted: false)
+        explain(
+            "The guest is resuming on server \(server.name), because the migration to server \(target) failed: \(cause)", isNoted: false)
     }
 
     /// Marks the target's copy of the guest as a leftover, so that the target deletes it.

@@ -17,7 +17,8 @@ extension VirtualMachine {
         guard placement?.formerSize != nil else { return step }
         step.machine.placement?.formerSize = nil
         if case .resize? = placement?.order?.action {
-            step.endTask(.done, cause: "The virtual machine has \(requirements.memory) and \(requirements.virtualCPUs) virtual CPUs.")
+            step.endTask(
+                .done, cause: "The virtual machine has \(requirements.memory) of memory and \(requirements.virtualCPUs) virtual CPUs.")
         }
         return step
     }
@@ -34,7 +35,8 @@ extension VirtualMachine {
             domain: domain.domain, memory: requirements.memory, virtualCPUs: requirements.virtualCPUs)
         if case .resize? = placement?.order?.action {
             return once(
-                operation, attempts, otherwise: "The virtual machine still has \(domain.memory) and \(domain.virtualCPUs) virtual CPUs.")
+                operation, attempts,
+                otherwise: "The virtual machine still has \(domain.memory) of memory and \(domain.virtualCPUs) virtual CPUs.")
         }
         if let attempt = attempts[.resize], agent.now - attempt.began < agent.limits.operationRetry { return .wait }
         return .perform(operation)
@@ -43,7 +45,7 @@ extension VirtualMachine {
     /// Someone else has paused the machine. A paused guest does not change its size, and it may stay paused for long.
     func nextStepOfPausedResize(_ domain: DomainReport, _ attempts: Attempts) -> NextStep {
         guard !hasItsSize(domain) else { return .report(.resized) }
-        return giveUp(attempts[.resize], otherwise: "The memory and CPUs of a paused virtual machine cannot change. Unpause it first.")
+        return giveUp(attempts[.resize], otherwise: "The memory and CPUs of a paused virtual machine cannot be changed. Unpause it first.")
     }
 
     private func hasItsSize(_ domain: DomainReport) -> Bool {

@@ -7,8 +7,8 @@ extension VirtualMachine {
         step.machine.placement?.isConfirmed = false
         step.explain(
             """
-            Server \(step.server.name) is unreachable. The virtual machine may still run there, so it is not started on another server. \
-            \(step.server.cureOfSilence)
+            Server \(step.server.name) is unreachable. The virtual machine may still run there, so the pool will not start it on another \
+            server. \(step.server.cureOfSilence)
             """)
         return step
     }
@@ -19,8 +19,8 @@ extension VirtualMachine {
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
             cause: """
-                Server \(step.server.name) went silent during the \(order.action.noun), so the result is unknown. The task continues \
-                when the server is back. \(step.server.cureOfSilence)
+                Server \(step.server.name) became unreachable during the \(order.action.noun), so the result is unknown. The task \
+                continues when the server is back. \(step.server.cureOfSilence)
                 """)
         return step
     }
@@ -45,7 +45,7 @@ extension VirtualMachine {
     package func serverWasOff(_ event: String, sharedRoots: [String], _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let placement, !step.endInImage(placement) else { return step }
-        let cause = "Server \(step.server.name) \(event) while the virtual machine was placed there."
+        let cause = "The machine was on server \(step.server.name), which \(event)."
         // An automatic start also counts as failed, because building the domain may be what ends the server.
         if awaitedStart != nil {
             step.failAutomaticStart(placement, cause: cause)
@@ -54,7 +54,7 @@ extension VirtualMachine {
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
         let loss =
             placement.image == nil
-            ? "" : " The guest was being resumed. Its memory image may be outdated, so the guest boots at the next start."
+            ? "" : " The guest was being resumed. Its memory image may be outdated, so the next start will boot the guest instead."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step
     }

@@ -22,7 +22,7 @@ extension VirtualMachine {
         step.explain(cause, isNoted: false)
         step.note(
             .machinePlaced,
-            "Virtual machine \(name) was placed on server \(server.name)\(image == nil ? "" : " and will resume there"): \(choice).")
+            "Virtual machine \(name) will \(image == nil ? "start" : "resume") on server \(server.name). \(choice).")
         return step
     }
 
@@ -95,7 +95,7 @@ extension VirtualMachine {
             // An order without a task is a cancelled start.
             return (
                 .requested,
-                task == nil ? "The start was cancelled. The virtual machine does not run." : MachineStopReason.requested.sentence
+                task == nil ? "The start was cancelled. The virtual machine is not running." : MachineStopReason.requested.sentence
             )
         case .suspend(_, isWhole: true): return (.requested, "The guest's memory was saved.")
         default: break
@@ -108,14 +108,14 @@ extension VirtualMachine {
             let sentence = end.reason.sentence + (end.dump.map { " \($0.sentence)" } ?? "")
             guard end.isTooSoon else { return (end.reason, sentence) }
             let floor = agent.limits.restartFloor.components.seconds
-            return (end.reason, "\(sentence) The virtual machine is not restarted: it had run for less than \(floor) s.")
+            return (end.reason, "\(sentence) The virtual machine was not restarted, because it had run for less than \(floor) s.")
         }
         guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.sentence) }
         if let failure = attempts[.unpause]?.failure ?? attempts[.create]?.failure {
             return (.startFailed, "The \(placement.image == nil ? "start" : "resume") failed: \(failure)")
         }
         // The unmanaged domain appeared after the decision to start, and before the start.
-        if let sighting = agent.sighting { return (.startFailed, "The virtual machine was not started: \(sighting).") }
+        if let sighting = agent.sighting { return (.startFailed, "The virtual machine was not started, because \(sighting).") }
         guard attempts.hasBuilt, placement.session == agent.session else {
             return (.startInterrupted, MachineStopReason.startInterrupted.sentence)
         }

@@ -42,7 +42,7 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle): it is \(status.rawValue), and its memory would be lost. \
+            Virtual machine \(name) cannot be \(participle): it is \(status.rawValue), and its saved memory would be lost. \
             \(advice), or discard its memory (`ovm vm stop \(name) --force`).
             """)
     }

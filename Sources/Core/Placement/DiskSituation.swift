@@ -148,8 +148,8 @@ extension PlacementRefusal {
             }
             guard !holder.isSuspended else { return "Resume that machine, then stop it: ovm vm resume \(holder.name)." }
             return """
-                Two virtual machines can share a disk only with the access mode w! in both vm.cfg files. Otherwise, stop the other \
-                machine first: ovm vm stop \(holder.name).
+                Two virtual machines can share a disk only with the access mode w! in both vm.cfg files. If the machines should not share \
+                the disk, stop the other machine first: ovm vm stop \(holder.name).
                 """
         case .diskElsewhere(let path, _):
             return """
@@ -169,8 +169,8 @@ extension PlacementRefusal {
                 """
         case .storageNotMounted(let root):
             return """
-                Mount \(root) on the servers, or wait until its storage answers. If the disks were moved to other storage, run ovm vm stop \
-                \(machine) before you start the virtual machine.
+                Mount \(root) on the servers, or wait until that storage responds. If the disks were moved to other storage, run ovm vm \
+                stop \(machine) before you start the virtual machine.
                 """
         default: return nil
         }
@@ -179,7 +179,7 @@ extension PlacementRefusal {
     /// The advice for storage that several servers see without knowing that it is the same.
     private static func adviceAboutSharing(_ path: String) -> String {
         guard !StoragePath.isBelow(path, "/dev") else {
-            return "To check whether servers share a SAN disk, compare its identity in ovm server show."
+            return "To check whether servers share a SAN disk, compare the disk's identity in the output of ovm server show."
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
         return "If several servers share this folder, make it a repository: ovm storage add \(folder.shellWord)."

@@ -168,10 +168,10 @@ package enum PlacementRefusal: Hashable, Sendable {
     private static let namedFeatures = 8
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
-        if let vendor = gap.vendor { return "has CPUs of another maker (\(vendor)) than server \(server), where the guest ran" }
+        if let vendor = gap.vendor { return "has CPUs from a different vendor (\(vendor)) than server \(server), where the guest ran" }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more features" : "")
-        return "has CPUs that lack \(names), which the guest could use on server \(server)"
+        return "has CPUs that lack \(names), which the guest had on server \(server)"
     }
 
     /// The reason with its figures, as a text that follows a server's name.
@@ -197,16 +197,16 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .diskServerUnknown(let path): "may have a different disk at \(path), because the storage is not shared"
         case .diskInUse(let holder): "cannot open \(holder.path), which \(holder.words)"
         case .volumeIncomplete(let volume, let defect): "cannot open the disk \(volume), which \(defect.words)"
-        case .repositoryNotSeen(let repository, let path): "does not see the repository \(repository), which has \(path)"
+        case .repositoryNotSeen(let repository, let path): "does not see the repository \(repository), which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
         case .storageNotSeen(let path): "has no storage that contains \(path)"
         case .storageNotMounted(let root): "has not mounted the shared storage \(root)"
         case .bridgeMissing(let bridge): "has no bridge \(bridge)"
         case .brokenRule(let conflict): conflict.refusal
-        case .notEnoughMemory(let needed, let free): "has \(free) of memory free, \(needed) are needed"
-        case .notEnoughProcessors(let needed, let free): "has room for \(free) virtual CPUs, \(needed) are needed"
-        case .notEnoughNetwork(let bridge, let needed, let free): "has \(free) free on bridge \(bridge), \(needed) are needed"
-        case .notEnoughDisk(let needed, let free): "has \(free) of local storage free, \(needed) are needed"
+        case .notEnoughMemory(let needed, let free): "has \(free) of memory free, but the machine needs \(needed)"
+        case .notEnoughProcessors(let needed, let free): "has room for \(free) virtual CPUs, but the machine needs \(needed)"
+        case .notEnoughNetwork(let bridge, let needed, let free): "has \(free) free on bridge \(bridge), but the machine needs \(needed)"
+        case .notEnoughDisk(let needed, let free): "has \(free) of local storage free, but the machine needs \(needed)"
         }
     }
 }

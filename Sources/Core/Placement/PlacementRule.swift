@@ -80,11 +80,11 @@ package struct RuleConflict: Hashable, Sendable {
         let rule = rule.map { "rule \($0)" } ?? "a rule"
         switch kind {
         case .antiAffinity:
-            return machines.map { "has \($0), which \(rule) keeps apart from this virtual machine" }
-                ?? "has a virtual machine that \(rule) keeps apart from this virtual machine"
+            return machines.map { "hosts \($0), which \(rule) keeps apart from this virtual machine" }
+                ?? "hosts a virtual machine that \(rule) keeps apart from this virtual machine"
         case .affinity:
-            return machines.map { "does not have \($0)\(place), which \(rule) keeps together with this virtual machine" }
-                ?? "does not have the virtual machines that \(rule) keeps together with this virtual machine"
+            return machines.map { "does not host \($0)\(place), which \(rule) keeps together with this virtual machine" }
+                ?? "does not host the virtual machines that \(rule) keeps together with this virtual machine"
         }
     }
 
@@ -92,8 +92,8 @@ package struct RuleConflict: Hashable, Sendable {
     package var concession: String {
         let rule = rule.map { "the soft rule \($0)" } ?? "a soft rule"
         switch kind {
-        case .antiAffinity: return "breaks \(rule)" + (machines.map { ": it has \($0)" } ?? "")
-        case .affinity: return "breaks \(rule)" + (machines.map { ": it does not have \($0)\(place)" } ?? "")
+        case .antiAffinity: return "breaks \(rule)" + (machines.map { ", because it hosts \($0)" } ?? "")
+        case .affinity: return "breaks \(rule)" + (machines.map { ", because it does not host \($0)\(place)" } ?? "")
         }
     }
 

@@ -51,10 +51,10 @@ package struct DeviceOperation: Hashable, Sendable {
     /// The result of the finished change, as a sentence.
     package var result: String {
         switch kind {
-        case .attachDisk, .attachInterface: "\(subject) is attached."
-        case .detachDisk, .detachInterface: "\(subject) is detached\(isForced ? ", by force" : "")."
+        case .attachDisk, .attachInterface: "\(subject) was attached."
+        case .detachDisk, .detachInterface: "\(subject) was detached\(isForced ? " by force" : "")."
         case .insertMedium: "\(subject) now holds the new CD."
-        case .ejectMedium: "\(subject) is empty."
+        case .ejectMedium: "\(subject) is now empty."
         }
     }
 }

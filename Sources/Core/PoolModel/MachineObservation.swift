@@ -60,7 +60,7 @@ extension MachineStopReason {
         case .crashed: "The guest crashed."
         case .vanished: "The domain is gone, and the hypervisor does not report why."
         case .startFailed: "The start failed."
-        case .startInterrupted: "The agent stopped while it was starting the virtual machine. The virtual machine does not run."
+        case .startInterrupted: "The agent stopped while it was starting the virtual machine. The virtual machine is not running."
         }
     }
 }
@@ -69,7 +69,7 @@ extension MachineDump {
     /// The result as a sentence.
     package var sentence: String {
         switch self {
-        case .made(let path): "The guest's memory was saved to \(path) on its server."
+        case .made(let path): "The guest's memory was dumped to \(path) on its server."
         case .failed(let cause): "The guest's memory could not be dumped: \(cause)"
         }
     }

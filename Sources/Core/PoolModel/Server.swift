@@ -67,15 +67,15 @@ extension Server {
         return """
             Server \(name) is registered with the hardware \(bound), but this agent runs on \
             \(found.map { "the hardware \($0)" } ?? "hardware without a UUID"). \
-            If the disk was copied or moved, use it only in its original server. If the mainboard was replaced, remove the server with \
-            `ovm server remove \(name)`, then join it again with an empty data directory.
+            If the system disk was copied or moved, use that disk only in the original server. If the mainboard was replaced, remove the \
+            server with `ovm server remove \(name)`, then join it again with an empty data directory.
             """
     }
 
     /// The reason for refusing an agent in a boot that was declared dead: cause and cure.
     package var refusalOfDeadBoot: String {
         """
-        Server \(name) was declared dead while it was still running, and other servers may run its virtual machines now. \
+        Server \(name) was declared dead while it was still running. Its virtual machines may now be running on other servers too. \
         Reboot server \(name).
         """
     }

@@ -25,7 +25,10 @@ extension PoolState {
         changed.certificateKey = nil
         try change(
             changed, .accountTokenReplaced,
-            "Account \(account.name) has a new token. The old token\(account.certificateKey == nil ? " is" : " and certificate are") invalid.",
+            """
+            Account \(account.name) has a new token. The old token\(account.certificateKey == nil ? " is" : " and certificate are") \
+            invalid.
+            """,
             entry)
     }
 
@@ -39,7 +42,7 @@ extension PoolState {
             throw Refused(.invalidValue, "The label is longer than \(PoolLimits.tokenLabelBytes) bytes. Make it shorter.")
         }
         guard !new.isSession || new.lifetimeMilliseconds != nil else {
-            throw Refused(.invalidValue, "A session must expire. Choose a lifetime.")
+            throw Refused(.invalidValue, "A login session needs a lifetime. Choose how long the session is valid.")
         }
         var changed = account
         changed.tokens.removeAll { $0.hasExpired(at: poolTime) }
@@ -58,7 +61,7 @@ extension PoolState {
         } else {
             try change(
                 changed, .accountTokenAdded,
-                "Account \(account.name) has a new token with the number \(appliedIndex) and the role \(new.scope.word).", entry)
+                "Account \(account.name) has a new token (number \(appliedIndex), role \(new.scope.word)).", entry)
         }
     }
 
@@ -69,7 +72,7 @@ extension PoolState {
         var changed = account
         changed.tokens.removeAll { $0.number == number }
         if token.isSession {
-            try change(changed, .accountLoggedOut, "A session of account \(account.name) has ended.", entry)
+            try change(changed, .accountLoggedOut, "A login session of account \(account.name) has ended.", entry)
         } else {
             try change(changed, .accountTokenRemoved, "Token \(number) of account \(account.name) was removed.", entry)
         }
@@ -86,7 +89,9 @@ extension PoolState {
         let words = password == nil ? "no longer has a password" : "has a new password"
         try change(
             changed, .accountPasswordChanged,
-            "Account \(account.name) \(words). Its \(changed.tokens.contains { $0.isSession } ? "other " : "")sessions have ended.", entry)
+            """
+            Account \(account.name) \(words). Its \(changed.tokens.contains { $0.isSession } ? "other " : "")login sessions have ended.
+            """, entry)
     }
 
     private func checkIsActive(_ account: Account) throws(Refused) {

@@ -90,8 +90,8 @@ extension PoolState {
         throw Refused(
             .lastAdministrator,
             """
-            Account \(account.name) is the last administrator account that can always log in. Create another one without an expiry date \
-            first: `ovm account create NAME --role administrator`.
+            Account \(account.name) is the last permanent administrator, and the pool needs one. First create another administrator \
+            account that does not expire: `ovm account create NAME --role administrator`.
             """)
     }
 
@@ -123,7 +123,8 @@ extension PoolState {
         if isLocked { changed.tokens.removeAll(where: \.isSession) }
         try change(
             changed, isLocked ? .accountLocked : .accountUnlocked,
-            isLocked ? "Account \(account.name) was locked, and its sessions have ended." : "Account \(account.name) was unlocked.", entry)
+            isLocked ? "Account \(account.name) was locked, and its login sessions have ended." : "Account \(account.name) was unlocked.",
+            entry)
         if isLocked { forgetJoinTokens(of: account) }
     }
 
@@ -136,7 +137,7 @@ extension PoolState {
         let part = role == .viewer ? (seesWholePool ? " for the whole pool" : " for its groups") : ""
         try change(
             changed, .accountChanged,
-            "Account \(account.name) now has the role \(role.word)\(part). Its former role: \(account.role.word).", entry)
+            "Account \(account.name) now has the role \(role.word)\(part). The previous role was \(account.role.word).", entry)
         if role != .administrator { forgetJoinTokens(of: account) }
     }
 
@@ -163,7 +164,7 @@ extension PoolState {
         try check(lifetime: lifetime, of: "An account")
         var changed = account
         changed.expiry = expiry(after: lifetime)
-        let end = lifetime.map { "expires in \(Self.words(forLifetime: $0))" } ?? "does not expire any more"
+        let end = lifetime.map { "expires in \(Self.words(forLifetime: $0))" } ?? "no longer expires"
         try change(changed, .accountChanged, "Account \(account.name) \(end).", entry)
     }
 
@@ -184,7 +185,7 @@ extension PoolState {
         if let identity, identity != account.externalIdentity { try check(identity) }
         var changed = account
         changed.externalIdentity = identity
-        let words = identity == nil ? "can no longer log in with the identity provider" : "can log in with the identity provider now"
+        let words = identity == nil ? "can no longer log in with the identity provider" : "can now log in with the identity provider"
         try change(changed, .accountChanged, "Account \(account.name) \(words).", entry)
     }
 
@@ -198,7 +199,10 @@ extension PoolState {
         if let other = account(withIdentity: identity) {
             throw Refused(
                 .invalidValue,
-                "Account \(other.name) already has this SSO identity. Remove the identity first: `ovm account set \(other.name) --sso ''`.")
+                """
+                Account \(other.name) already has this SSO identity. Remove the identity from that account first: \
+                `ovm account set \(other.name) --sso ''`.
+                """)
         }
     }
 

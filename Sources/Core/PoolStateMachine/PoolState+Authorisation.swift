@@ -35,7 +35,7 @@ extension PoolState {
     }
 
     static func notAllowed(_ entry: PoolEntry) -> Refused {
-        Refused(.notAllowed, "\(entry.principal) may not do this. Use an account with a role that allows this.")
+        Refused(.notAllowed, "\(entry.principal) may not do this. Use an account that has the required role.")
     }
 
     /// - Parameter role: the role of the entry's principal.

@@ -43,15 +43,18 @@ extension PoolState {
         case .ready: break
         }
         if let failure = awaited.failures.last {
-            return "The last start failed, and the pool will try again. Server \(directory[failure.server].name): \(failure.cause)"
+            return "The last start failed, and the pool will try again. Error on server \(directory[failure.server].name): \(failure.cause)"
         }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else { return "The virtual machine starts in a moment." }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
-            return "The virtual machine starts after those with start order \(earlier)."
+            return "The virtual machine starts after the machines with start order \(earlier)."
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The virtual machine starts in a moment." }
-        return "Before this start, the pool waits briefly for server \(first)\(missing.count > 1 ? " and \(missing.count - 1) more" : "")."
+        return """
+            The start is delayed briefly while the pool waits for server \
+            \(first)\(missing.count > 1 ? " and \(missing.count - 1) more" : "").
+            """
     }
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.
@@ -61,13 +64,13 @@ extension PoolState {
         let sizes = activeServers.filter { $0.roles.contains(.virtualMachine) && $0.death == nil }.compactMap(\.facts)
         guard let memory = sizes.map(\.capacity).max(), let processors = sizes.map(\.processors).max() else { return nil }
         if needs.memory > memory {
-            let cause = "No server is large enough: \(needs.memory) of memory are needed, and the largest server has \(memory)."
+            let cause = "No server is large enough: the machine needs \(needs.memory) of memory, but the largest server has \(memory)."
             return (cause, "--memory \(memory.count)M")
         }
         let virtualCPUs = processors * settings.overcommitRatio
         guard needs.virtualCPUs > virtualCPUs else { return nil }
         let room = "the largest server has room for \(virtualCPUs)"
-        return ("No server is large enough: \(needs.virtualCPUs) virtual CPUs are needed, and \(room).", "--vcpus \(virtualCPUs)")
+        return ("No server is large enough: the machine needs \(needs.virtualCPUs) virtual CPUs, but \(room).", "--vcpus \(virtualCPUs)")
     }
 
     /// Refuses a new machine that should start by itself, and never could.

@@ -20,17 +20,17 @@ extension PoolState {
         var consequence = ""
         if missing > .zero {
             consequence = """
-                 The server is short by \(missing): its virtual machines need \(reserved.memory). They keep running, but the pool \
-                starts no others there until memory is free. Virtual machines there: \(reserved.machines).
+                 The server is short by \(missing): its virtual machines need \(reserved.memory). These machines keep running, but no \
+                others can start on the server until memory is free. Number of virtual machines on the server: \(reserved.machines).
                 """
         } else if former > .zero {
             consequence = " The server has enough memory again for its virtual machines, which need \(reserved.memory)."
         }
         if let time = facts.slowWriteTime {
-            consequence += " The disk of the agent is slow: a write takes \(time.wholeNanoseconds / 1_000_000) ms."
+            consequence += " The disk that holds the agent's data directory is slow: a write takes \(time.wholeNanoseconds / 1_000_000) ms."
         }
         note(
             entry, .server, server.name.text, .serverFacts,
-            "Server \(server.name) has \(facts.capacity) of memory for virtual machines, and \(facts.processors) CPUs.\(consequence)")
+            "Server \(server.name) has \(facts.processors) CPUs and \(facts.capacity) of memory for virtual machines.\(consequence)")
     }
 }

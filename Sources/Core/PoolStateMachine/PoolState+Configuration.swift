@@ -20,8 +20,8 @@ extension PoolState {
             throw Refused(
                 .changedMeanwhile,
                 """
-                The configuration of virtual machine \(machine.name) has changed since you read it. Read it again, then repeat the \
-                change.
+                The configuration of virtual machine \(machine.name) has changed since you read it. Read the configuration again, then \
+                repeat your change.
                 """)
         }
         guard change.configuration.utf8.count <= PoolLimits.configurationBytes else {
@@ -37,8 +37,8 @@ extension PoolState {
             throw Refused(
                 .machineStateForbids,
                 """
-                Virtual machine \(machine.name) is \(machine.status.rawValue), but this configuration change is possible only while \
-                it is off. \(cure) \(machine.name)`.
+                Virtual machine \(machine.name) is \(machine.status.rawValue), but this configuration change is possible only while the \
+                machine is off. \(cure) \(machine.name)`.
                 """)
         }
         return change.requirements

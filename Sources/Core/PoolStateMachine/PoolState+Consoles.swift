@@ -28,7 +28,7 @@ extension PoolState {
             throw Refused(
                 .machineStateForbids,
                 """
-                Virtual machine \(machine.name) was stopped or restarted after its console was requested. \
+                Virtual machine \(machine.name) was stopped or restarted while its console was being opened. \
                 Open the console again: `ovm vm \(kind == .display ? "vnc" : "console") \(machine.name)`.
                 """)
         }

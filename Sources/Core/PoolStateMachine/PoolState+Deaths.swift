@@ -16,8 +16,8 @@ extension PoolState {
             throw Refused(
                 .staleSession,
                 """
-                Server \(server.name) has started again since you looked at it (session \(server.session) instead of \(session)). \
-                Run `ovm server show \(server.name)`, then decide again.
+                Server \(server.name) was not declared dead, because its agent has reconnected in the meantime. Check the server's current \
+                status: `ovm server show \(server.name)`.
                 """)
         }
         guard server.death == nil else { return .none }
@@ -26,8 +26,8 @@ extension PoolState {
                 .serverAlive,
                 """
                 Server \(server.name) cannot be declared dead, because it sent a report a few seconds ago. If you have just switched the \
-                server off, try again in 10 seconds. To stop a server that is on, run `ovm server maintenance on \(server.name)`, migrate or stop its \
-                virtual machines, then shut it down.
+                server off, try again in 10 seconds. To take a running server out of service, run \
+                `ovm server maintenance on \(server.name)`. Then migrate or stop its virtual machines, and shut the server down.
                 """)
         }
         let ended = placements(on: id)
@@ -39,7 +39,7 @@ extension PoolState {
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .serverDeclaredDead,
-            "Server \(server.name) was declared dead. Virtual machines that were placed there: \(count).")
+            "Server \(server.name) was declared dead. The server had \(count) virtual machine\(count == 1 ? "" : "s").")
         endMigrations(with: server, because: "it was declared dead", wasBooted: true, entry)
         endPlacements(on: id, "was declared dead", formerFacts: server.facts, entry)
         leaveImages(to: id, "was declared dead", entry)

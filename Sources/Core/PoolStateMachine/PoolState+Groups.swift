@@ -10,7 +10,7 @@ extension PoolState {
         groups[id] = AccountGroup(id: id, name: definition.name, quota: definition.quota)
         note(
             entry, .group, definition.name.text, .groupCreated,
-            "Group \(definition.name) was created, with \(Self.sentence(of: definition.quota)).")
+            "Group \(definition.name) was created with \(Self.sentence(of: definition.quota)).")
         return .group(id)
     }
 
@@ -92,7 +92,7 @@ extension PoolState {
 
     func checkCount(of groups: [some Any]) throws(Refused) {
         guard groups.count > PoolLimits.groupsPerAccount else { return }
-        throw Refused(.invalidValue, "An account has at most \(PoolLimits.groupsPerAccount) groups. Choose fewer.")
+        throw Refused(.invalidValue, "An account can be in at most \(PoolLimits.groupsPerAccount) groups. Choose fewer groups.")
     }
 
     /// The names of groups, as a list for people.

@@ -15,7 +15,7 @@ extension PoolState {
         to settings: [String]?, _ disks: [MachineDisk], creating plan: [PlannedVolume] = [], _ entry: PoolEntry
     ) throws(Refused) {
         guard !mayReachHosts(entry.principal) else { return try checkVolumes(at: disks) }
-        let settings = settings ?? ["their names are unknown, because the agent that received the request is too old"]
+        let settings = settings ?? ["the agent that received the request is too old to list these settings"]
         let created = Set(plan.map { path(of: $0.volume) })
         let others = disks.filter { !created.contains(StoragePath.normalized($0.path)) }
         let foreign = others.filter { !mayName($0, entry) }.map(\.path)
@@ -34,12 +34,12 @@ extension PoolState {
             try checkVolumes(at: disks)
             return try requireNoForeignDisk(others, entry)
         }
-        let release = foreign.isEmpty ? "" : " or to release the storage with `ovm pool set --release FOLDER`"
+        let release = foreign.isEmpty ? "" : " An administrator can also release the storage to users with `ovm pool set --release FOLDER`."
         throw Refused(
             .administratorNeeded,
             """
             Only an administrator may choose \(refused.joined(separator: " or ")). You can \(steps.joined(separator: " and "))\
-            \(steps.isEmpty ? "" : ", or ")ask an administrator to make this change\(release).
+            \(steps.isEmpty ? "" : ", or ")ask an administrator to make this change.\(release)
             """)
     }
 
@@ -56,7 +56,7 @@ extension PoolState {
                 throw Refused(
                     .volumeStateForbids,
                     """
-                    No virtual machine may write to volume \(volume.name), because its kind is \(volume.kind.rawValue). Set the \
+                    Volume \(volume.name) is read-only, because it is of kind \(volume.kind.rawValue). Set the \
                     access of the disk to r (read-only), or use a copy of the volume.
                     """)
             }

@@ -11,7 +11,7 @@ extension PoolState {
         note(
             entry, .machine, machine.name.text, isOn ? .machineLocked : .machineUnlocked,
             isOn
-                ? "Virtual machine \(machine.name) was locked: it cannot be stopped, changed or deleted."
+                ? "Virtual machine \(machine.name) was locked. The machine cannot be stopped, changed or deleted until it is unlocked."
                 : "Virtual machine \(machine.name) was unlocked.")
         return .none
     }

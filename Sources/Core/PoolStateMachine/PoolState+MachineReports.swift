@@ -13,8 +13,8 @@ extension PoolState {
             throw Refused(
                 .staleObservation,
                 """
-                Server \(server.name) sent an outdated report about virtual machine \(machine.name) (placement \(epoch)). The \
-                server's agent corrects this by itself.
+                Server \(server.name) sent an outdated report about virtual machine \(machine.name). The pool ignored the report. No \
+                action is needed.
                 """)
         }
         commit(step(of: machine, after: observation), entry)
@@ -58,8 +58,8 @@ extension PoolState {
             throw Refused(
                 .staleObservation,
                 """
-                Server \(server.name) sent an outdated report about the memory image of virtual machine \(machine.name) (placement \
-                \(epoch)). The server's agent corrects this by itself.
+                Server \(server.name) sent an outdated report about the memory image of virtual machine \(machine.name). The pool ignored \
+                the report. No action is needed.
                 """)
         }
         commit(machine.imageDeleted(failure: failure.map(PoolLimits.bounded), directory), entry)
@@ -78,7 +78,7 @@ extension PoolState {
             """
             Server \(server.name) cannot be removed: its local disk holds the memory image of the suspended virtual machine \
             \(machine.name)\(held.count > 1 ? " and of \(held.count - 1) more" : ""). \
-            \(resumption), or discard the memory: `ovm vm stop \(machine.name) --force`.
+            \(resumption), or discard the memory image: `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

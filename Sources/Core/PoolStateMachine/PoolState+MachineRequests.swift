@@ -68,7 +68,7 @@ extension PoolState {
 
     private func check(_ manner: EndManner) throws(Refused) {
         guard case .askThenDestroy(let patience) = manner, !PoolLimits.stopPatience.contains(patience) else { return }
-        throw Refused(.invalidValue, "The time for the guest to shut down is out of range. Choose 1 second to 1 day, or use `--force`.")
+        throw Refused(.invalidValue, "The shutdown timeout is out of range. Choose 1 second to 1 day, or use `--force`.")
     }
 
     /// The refusal of a start or a resume now, whatever the servers are. Nil if there is none.
@@ -143,8 +143,8 @@ extension PoolState {
             guard case .score(let score) = verdict.finding else { return nil }
             return "\(verdict.name) \(score.smallest / 10_000) %"
         }
-        let broken = shown.verdicts.first?.brokenRules.map { "; this server \($0.concession)" } ?? []
-        return "free resources after the start (\(scores.joined(separator: ", ")))\(broken.joined())"
+        let broken = shown.verdicts.first?.brokenRules.map { ". The chosen server \($0.concession)" } ?? []
+        return "Free resources after the start: \(scores.joined(separator: ", "))\(broken.joined())"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.
@@ -196,7 +196,7 @@ extension PoolState {
         throw Refused(
             .noServerFits,
             """
-            Server \(server.name) has no room for this change: its virtual machines would need \(reserved.memory) of memory (available: \
+            Server \(server.name) has no room for this change. Its virtual machines would need \(reserved.memory) of memory (available: \
             \(facts.capacity)) and \(reserved.virtualCPUs) virtual CPUs (available: \(processors)). Choose less memory or \
             fewer CPUs, or stop another virtual machine on that server.
             """)
@@ -217,7 +217,7 @@ extension PoolState {
         throw Refused(
             .machineStateForbids,
             """
-            While virtual machine \(machine.name) runs, it can have \(excess). Stop it, then repeat the change: \
+            While virtual machine \(machine.name) runs, it can have \(excess). Stop the machine, then repeat the change: \
             `ovm vm stop \(machine.name)`.
             """)
     }
@@ -229,8 +229,8 @@ extension PoolState {
         throw Refused(
             .forceNeeded,
             """
-            Virtual machine \(machine.name) runs with \(present) of memory, and \(memory) is less than half of that. The guest may crash. \
-            If this is intended, use force: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
+            Virtual machine \(machine.name) may crash if its memory shrinks by more than half, from \(present) to \(memory). If you \
+            accept this risk, use force: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
             """)
     }
 }

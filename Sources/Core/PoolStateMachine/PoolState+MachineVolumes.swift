@@ -14,16 +14,16 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The configuration does not contain \(PoolLimits.bounded(path)), the path of the new volume \(volume.name). Add this \
-                    path to the disks.
+                    The configuration does not contain \(PoolLimits.bounded(path)), the path of the new volume \(volume.name). Add a disk \
+                    with this path to the configuration.
                     """)
             }
             guard volume.kind == .disk || volume.kind == .iso && !disk.access.isWritten else {
                 throw Refused(
                     .invalidValue,
                     """
-                    The virtual machine cannot write to its new volume \(volume.name), because the volume has the kind \
-                    \(volume.kind.rawValue). Create the volume with the kind disk.
+                    The virtual machine cannot write to its new volume \(volume.name), because the volume is of kind \
+                    \(volume.kind.rawValue). Create a volume of kind disk instead.
                     """)
             }
         }

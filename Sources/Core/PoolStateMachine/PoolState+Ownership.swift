@@ -49,7 +49,7 @@ extension PoolState {
         }
         note(
             entry, .machine, machine.name.text, .machineAssigned,
-            "Virtual machine \(machine.name) belongs \(news.joined(separator: " and ")) now.")
+            "Virtual machine \(machine.name) now belongs \(news.joined(separator: " and ")).")
         return .none
     }
 
@@ -78,8 +78,8 @@ extension PoolState {
             Refused(
                 .quotaExceeded,
                 """
-                Group \(group.name) has a quota of \(limit). Its running virtual machines use \(used). \(machine.name) needs \(needed). \
-                Stop another virtual machine of the group, or ask an administrator for a larger quota: \
+                Group \(group.name) has a quota of \(limit). Its running virtual machines use \(used), and virtual machine \(machine.name) \
+                needs \(needed). Stop another virtual machine of the group, or ask an administrator for a larger quota: \
                 `ovm group set \(group.name) \(option)`.
                 """)
         }

@@ -2,7 +2,7 @@ import PoolModel
 
 extension PoolState {
     mutating func createPool(_ foundation: PoolFoundation, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        guard pool == nil else { throw Refused(.poolExists, "The pool exists already. Nothing needs to be done.") }
+        guard pool == nil else { throw Refused(.poolExists, "The pool already exists. Nothing needs to be done.") }
         guard NameRule.accepts(foundation.name, longest: 63), NameRule.accepts(foundation.account.name, longest: 64) else {
             throw Refused(.invalidValue, "The name of the pool or the account is not allowed. Use 1 to 63 characters of [A-Za-z0-9._-].")
         }
@@ -19,12 +19,14 @@ extension PoolState {
 
     mutating func raiseFormat(_ version: Int, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard version > formatVersion else {
-            throw Refused(.formatNotRaised, "The pool uses data format \(formatVersion) already. Nothing needs to be done.")
+            throw Refused(.formatNotRaised, "The pool already uses data format \(formatVersion). Nothing needs to be done.")
         }
         let unready = activeServers.filter { $0.formatVersion < version }
         guard unready.isEmpty else {
             let names = unready.map(\.name.text).joined(separator: ", ")
-            throw Refused(.formatNotRaised, "Data format \(version) is not supported by \(names). Install the newest agent there first.")
+            throw Refused(
+                .formatNotRaised,
+                "Data format \(version) is not supported by these servers: \(names). Install the newest agent on them first.")
         }
         formatVersion = version
         note(entry, .pool, pool?.name ?? "", .formatRaised, "The pool now uses data format \(version).")
@@ -78,8 +80,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    A path of shared storage is not absolute, contains .., or is longer than \(PoolLimits.pathBytes) bytes. Enter the path \
-                    that all servers use, for example /dev/mapper/san.
+                    A shared storage path must be absolute, must not contain "..", and can have at most \(PoolLimits.pathBytes) bytes. \
+                    Enter the path that all servers use, for example /dev/mapper/san.
                     """)
             }
         }
@@ -87,7 +89,8 @@ extension PoolState {
         let present = Self.paths(settings.sharedPaths, adding: change.sharedPaths, removing: change.unsharedPaths)
         guard max(count, present.count) <= PoolLimits.sharedPaths else {
             throw Refused(
-                .invalidValue, "A pool has at most \(PoolLimits.sharedPaths) paths of shared storage. Share their parent folder instead.")
+                .invalidValue,
+                "A pool can have at most \(PoolLimits.sharedPaths) shared storage paths. Share a common parent folder instead.")
         }
     }
 
@@ -102,8 +105,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    A path of released storage is not absolute, contains .., or is longer than \(PoolLimits.pathBytes) bytes. Enter the \
-                    path of a folder, for example /OVS/users.
+                    A path for `--release` must be absolute, must not contain "..", and can have at most \(PoolLimits.pathBytes) bytes. \
+                    Enter the path of a folder, for example /OVS/users.
                     """)
             }
         }
@@ -117,7 +120,7 @@ extension PoolState {
         guard max(count, present.count) <= PoolLimits.releasedPaths else {
             throw Refused(
                 .invalidValue,
-                "A pool has at most \(PoolLimits.releasedPaths) paths of released storage. Release their parent folder instead.")
+                "At most \(PoolLimits.releasedPaths) paths can be released to users. Release a common parent folder instead.")
         }
     }
 
@@ -128,14 +131,17 @@ extension PoolState {
             throw Refused(.invalidValue, "An overcommit ratio of \(ratio) is out of range. Choose 1 to 64.")
         }
         if let limit = change.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw Refused(.invalidValue, "A limit of \(limit) voters is not possible. Choose 1, 3, 5 or 7.")
+            throw Refused(.invalidValue, "The limit of voting servers cannot be \(limit). Choose 1, 3, 5 or 7.")
         }
         if let time = change.voterReplacement {
             let seconds = time.components.seconds
             guard time == .seconds(seconds), PoolLimits.voterReplacementSeconds.contains(Int(seconds)) else {
                 throw Refused(
                     .invalidValue,
-                    "The time until a lost voting server is replaced cannot be \(time). Choose 10 to 2592000 whole seconds (30 days).")
+                    """
+                    The delay before an unreachable voting server is replaced cannot be \(time). Choose 10 to 2592000 whole seconds (30 \
+                    days).
+                    """)
             }
         }
     }
@@ -143,20 +149,20 @@ extension PoolState {
     private mutating func noteSettings(changedFrom former: PoolSettings, _ entry: PoolEntry) {
         var texts: [String] = []
         if settings.overcommitRatio != former.overcommitRatio {
-            texts.append("The overcommit ratio of CPUs is \(settings.overcommitRatio) now; it was \(former.overcommitRatio).")
+            texts.append("The CPU overcommit ratio was changed from \(former.overcommitRatio) to \(settings.overcommitRatio).")
         }
         if settings.voterLimit != former.voterLimit {
-            texts.append("At most \(settings.voterLimit) servers vote now; the limit was \(former.voterLimit).")
+            texts.append("The limit of voting servers was changed from \(former.voterLimit) to \(settings.voterLimit).")
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append("A lost voting server is now replaced after \(now) s, instead of \(before) s.")
+            texts.append("An unreachable voting server is now replaced after \(now) s, instead of \(before) s.")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
-            texts.append("Storage \(PoolLimits.bounded(path)) is shared by all servers now.")
+            texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")
         }
         for path in former.sharedPaths where !settings.sharedPaths.contains(path) {
-            texts.append("Storage \(PoolLimits.bounded(path)) is no longer shared by all servers.")
+            texts.append("Storage \(PoolLimits.bounded(path)) is no longer marked as shared by all servers.")
         }
         for path in settings.releasedPaths where !former.releasedPaths.contains(path) {
             texts.append("Users may now use \(PoolLimits.bounded(path)) for disks.")

@@ -96,7 +96,7 @@ extension PoolState {
             else {
                 throw Refused(
                     .invalidValue,
-                    "The path of the repository is not absolute, contains .., or is too long. Enter a path such as /OVS/main.")
+                    "The path of the repository is relative, too long, or contains \"..\". Enter a path such as /OVS/main.")
             }
             guard location != "/", location != "/var", !Self.systemFolders.contains(where: { StoragePath.isAt(location, orBelow: $0) })
             else {
@@ -112,7 +112,7 @@ extension PoolState {
         }
         guard !repositories.values.contains(where: { $0.place.identity == place.identity }) else {
             throw Refused(
-                .invalidValue, "Another repository has the identity \(place.identity). Try again. The pool then chooses a new identity.")
+                .invalidValue, "Another repository already has the identity \(place.identity). Try again to get a new identity.")
         }
     }
 
@@ -123,7 +123,8 @@ extension PoolState {
         guard var repository = repositories[id] else { return nil }
         let identity = findings.identity ?? repository.place.identity
         if let other = repositories.values.first(where: { $0.id != id && $0.place.identity == identity }) {
-            let cause = "The storage is already the repository \(other.name). `ovm storage show \(other.name)` shows it."
+            let cause =
+                "This storage is already in the pool as repository \(other.name). `ovm storage show \(other.name)` shows the details."
             unprepared(id, cause, entry)
             return cause
         }
@@ -214,7 +215,7 @@ extension PoolState {
         let present = fullness(of: identities)
         for repository in repositories.values.sorted(by: { $0.id < $1.id }) where former[repository.id] != present[repository.id] {
             guard let space = space(of: repository) else { continue }
-            let state = "is \(space.usedPercent) % full: \(space.free) are free."
+            let state = "is \(space.usedPercent) % full (\(space.free) free)."
             let text =
                 present[repository.id] == nil
                 ? "has enough space again. It \(state)" : "\(state) Delete unused disks, CD images or templates, or add storage."

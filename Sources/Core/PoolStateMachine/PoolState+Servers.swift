@@ -27,7 +27,7 @@ extension PoolState {
         guard server.session == session, server.isSessionOpen else {
             throw Refused(
                 .staleSession,
-                "Session \(session) of server \(server.name) has ended (newest: \(server.session)). Its agent corrects this by itself.")
+                "Server \(server.name) sent a report from an earlier connection to the pool. The report was ignored. No action is needed.")
         }
         return server
     }
@@ -39,7 +39,10 @@ extension PoolState {
         guard server.storage == hello.storage, !server.mustJoinAgain else {
             throw Refused(
                 .serverStorageChanged,
-                "Server \(server.name) has lost its former data directory. Remove the server from the pool, then join it again.")
+                """
+                Server \(server.name) no longer has the data directory with which it joined the pool. Remove the server from the pool, \
+                then join it again.
+                """)
         }
         guard server.mayRun(on: hello.hardware) else {
             throw Refused(.serverHardwareChanged, server.refusal(ofHardware: hello.hardware))
@@ -50,8 +53,7 @@ extension PoolState {
             throw Refused(
                 .staleSession,
                 """
-                Server \(server.name) cannot open session \(hello.session) after session \(server.session). Its agent corrects this by \
-                itself.
+                The agent of server \(server.name) tried to connect with outdated pool data. The agent will try again. No action is needed.
                 """)
         }
         try checkFacts(hello.facts, agentVersion: hello.agentVersion)
@@ -77,11 +79,14 @@ extension PoolState {
         requests[server.id] = RequestHistory()
         note(
             entry, .server, server.name.text, .sessionOpened,
-            "The agent of server \(server.name) connected to the pool (session \(server.session)\(wasBooted ? ", after a reboot" : "")).")
+            "The agent of server \(server.name) connected to the pool\(wasBooted ? " after a reboot" : "").")
         if isBoundNow, let hardware = server.hardware {
             note(
                 entry, .server, server.name.text, .serverHardwareBound,
-                "The pool now accepts server \(server.name) only on its current hardware (\(hardware)).")
+                """
+                The pool recorded the hardware UUID of server \(server.name) (\(hardware)). The server's agent can now connect only from \
+                this hardware.
+                """)
         }
         // A new boot proves that all domains of the former boot are gone.
         if wasBooted { endPlacements(on: server.id, "was powered off or rebooted", formerFacts: formerFacts, entry) }
@@ -113,7 +118,11 @@ extension PoolState {
         let server = try activeServer(id)
         guard server.session == session else {
             throw Refused(
-                .staleSession, "Session \(session) of server \(server.name) has ended. Its agent corrects this by itself.")
+                .staleSession,
+                """
+                Server \(server.name) sent a report from an earlier connection to the pool. The report was ignored. No action is \
+                needed.
+                """)
         }
         let obstacle = PoolLimits.bounded(obstacle)
         guard server.isSessionOpen || server.obstacle != obstacle else { return .none }
@@ -216,7 +225,7 @@ extension PoolState {
         note(
             entry, .server, server.name.text, isOn ? .maintenanceOn : .maintenanceOff,
             isOn
-                ? "Server \(server.name) is in maintenance: no new starts. \(whoIsLeft(on: id))"
+                ? "Server \(server.name) is in maintenance and accepts no new virtual machines. \(whoIsLeft(on: id))"
                 : "Server \(server.name) is out of maintenance and can start virtual machines again.")
         assignWaitingJobs()
         return .none
@@ -225,9 +234,9 @@ extension PoolState {
     /// The names of the first ten machines on a server, as a sentence.
     private func whoIsLeft(on server: ServerID) -> String {
         let names = machines(on: server).compactMap { machines[$0]?.name }.sorted().map(\.text)
-        guard !names.isEmpty else { return "No virtual machine is left there." }
+        guard !names.isEmpty else { return "No virtual machine is left on the server." }
         let rest = names.count > 10 ? " and \(names.count - 10) more" : ""
-        return "Virtual machines still there: \(names.prefix(10).joined(separator: ", "))\(rest)."
+        return "Virtual machines still on the server: \(names.prefix(10).joined(separator: ", "))\(rest)."
     }
 
     mutating func remove(_ id: ServerID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -249,9 +258,8 @@ extension PoolState {
             throw Refused(
                 .serverInUse,
                 """
-                According to its last report, server \(server.name) has the unmanaged domain \(stray.domain) of virtual machine \
-                \(machines[stray.machine]?.name.text ?? "?"). \
-                \(view.isHeard ? "Shut that domain down, then remove the server." : view.cureOfSilence)
+                Server \(server.name) last reported that virtual machine \(machines[stray.machine]?.name.text ?? "?") runs there as the \
+                unmanaged domain \(stray.domain). \(view.isHeard ? "Shut that domain down, then remove the server." : view.cureOfSilence)
                 """)
         }
         try requireNoImages(on: server)
@@ -259,7 +267,7 @@ extension PoolState {
         try requireNoJobs(on: server)
         guard activeServers.count > 1 else {
             throw Refused(
-                .serverInUse, "Server \(server.name) is the only server of the pool. Add another one first: `ovm pool join`.")
+                .serverInUse, "Server \(server.name) is the only server of the pool. Add another server first: `ovm pool join`.")
         }
         // The pool does not wait for images that this server had to delete.
         leaveImages(to: id, "was removed from the pool", entry)
@@ -346,7 +354,7 @@ extension PoolState {
         let id = add(new)
         tokens[request.token]?.usedBy = request.server.key
         tokens[request.token]?.server = id
-        note(entry, .server, new.name.text, .serverJoined, "Server \(new.name) joined the pool as number \(id).")
+        note(entry, .server, new.name.text, .serverJoined, "Server \(new.name) joined the pool as server number \(id).")
         return .server(id)
     }
 

@@ -92,15 +92,15 @@ extension PoolState {
         let object: String
         let deed: String
         switch job.subject {
-        case .prepare(let id): (deed, object) = ("prepares", "repository \(repositories[id]?.name.text ?? "\(id)")")
-        case .make(let id, _): (deed, object) = ("creates", "volume \(volumes[id]?.name.text ?? "\(id)")")
-        case .resize(let id, _): (deed, object) = ("resizes", "volume \(volumes[id]?.name.text ?? "\(id)")")
-        case .delete(let id): (deed, object) = ("deletes", "volume \(volumes[id]?.name.text ?? "\(id)")")
+        case .prepare(let id): (deed, object) = ("is preparing", "repository \(repositories[id]?.name.text ?? "\(id)")")
+        case .make(let id, _): (deed, object) = ("is creating", "volume \(volumes[id]?.name.text ?? "\(id)")")
+        case .resize(let id, _): (deed, object) = ("is resizing", "volume \(volumes[id]?.name.text ?? "\(id)")")
+        case .delete(let id): (deed, object) = ("is deleting", "volume \(volumes[id]?.name.text ?? "\(id)")")
         }
         if let server {
             guard !server.isReachable else { return "Server \(server.name) \(deed) \(object)." }
             return """
-                Server \(server.name) went silent while it worked on \(object), so the result is unknown. The task continues when the \
+                Server \(server.name) became unreachable while working on \(object), so the result is unknown. The task continues when the \
                 server is back. \(directory[server.id].cureOfSilence)
                 """
         }
@@ -130,7 +130,7 @@ extension PoolState {
             .serverInUse,
             """
             Server \(server.name) is still running storage task \(job.id). \
-            \(view.isHeard ? "Wait until it has ended: `ovm task watch \(job.id)`." : view.cureOfSilence)
+            \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.cureOfSilence)
             """)
     }
 
@@ -186,7 +186,7 @@ extension PoolState {
         if job.isDeletion {
             throw Refused(
                 .taskNotCancellable,
-                "Task \(job.id) deletes volumes and cannot be cancelled. Wait until it has ended: `ovm task watch \(job.id)`.")
+                "Task \(job.id) deletes volumes and cannot be cancelled. Wait until the task has ended: `ovm task watch \(job.id)`.")
         }
         guard !job.isCancelled else { return }
         note(entry, .task, job.id.description, .taskCancelled, "Task \(job.id) was cancelled.", tasks[job.id]?.owners)

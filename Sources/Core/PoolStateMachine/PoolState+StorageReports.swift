@@ -9,7 +9,7 @@ extension PoolState {
         guard let job = storageJobs[id], job.server == serverID, job.attempt == attempt else {
             throw Refused(
                 .staleObservation,
-                "Server \(server.name) sent an outdated report about task \(id) (attempt \(attempt)). Its agent corrects this by itself.")
+                "Server \(server.name) sent an outdated report about task \(id). The pool ignored the report. No action is needed.")
         }
         if result == .cancelled, !job.isCancelled {
             // The server has given the job up by itself.
@@ -149,8 +149,8 @@ extension StorageFindings {
         let names = members.map(\.name) + [contents?.machine?.name ?? ""]
         guard members.count <= PoolLimits.packageMembers, names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
             return """
-                The package has more than \(PoolLimits.packageMembers) disk images, or a name of more than \(PoolLimits.factBytes) bytes. \
-                Upload the disk images one by one.
+                The package has more than \(PoolLimits.packageMembers) disk images, or contains a name longer than \(PoolLimits.factBytes) \
+                bytes. Upload the disk images one by one.
                 """
         }
         return nil

@@ -31,7 +31,8 @@ extension PoolState {
         let server = directory[sighting.server]
         let cure =
             server.isHeard
-            ? "Shut that domain down there, for example with `xl shutdown \(sighting.domain)`, then try again." : server.cureOfSilence
+            ? "Shut the domain down on that server, for example with `xl shutdown \(sighting.domain)`, then try again."
+            : server.cureOfSilence
         throw Refused(
             .machineSeenOutside,
             "Virtual machine \(machine.name) cannot be \(operation.participle): \(sighting.words). \(cure)")
@@ -53,7 +54,10 @@ extension PoolState {
         guard strays.count <= PoolLimits.machines, Self.areInOrder(strays) else {
             throw Refused(
                 .invalidValue,
-                "The server's list of domains is longer than \(PoolLimits.machines) or not sorted. Install the pool's agent version there."
+                """
+                The server reported more than \(PoolLimits.machines) domains, or an unsorted list. Install the same agent version on all \
+                servers.
+                """
             )
         }
     }
@@ -119,9 +123,9 @@ extension PoolState {
         note(
             entry, .machine, machine.name.text, .machineSeenTwice,
             """
-            Virtual machine \(machine.name) exists twice: the pool placed it on server \(place), but it also runs outside the pool's \
-            control, as domain \(stray.domain) on server \(server.name). Both copies use the same disks. \
-            Stop one of them at once: `ovm vm stop \(machine.name)`, or `xl shutdown \(stray.domain)` on server \(server.name).
+            Virtual machine \(machine.name) exists twice, and both copies use the same disks. The pool's copy is on server \(place). The \
+            other copy runs outside the pool's control, as domain \(stray.domain) on server \(server.name). Stop one copy immediately: \
+            `ovm vm stop \(machine.name)`, or `xl shutdown \(stray.domain)` on server \(server.name).
             """)
     }
 

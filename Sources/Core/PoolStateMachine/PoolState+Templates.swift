@@ -26,13 +26,13 @@ extension PoolState {
                 .invalidValue,
                 """
                 The configuration is longer than \(PoolLimits.configurationBytes) bytes, or the description is longer than \
-                \(PoolLimits.descriptionBytes) bytes. Shorten it.
+                \(PoolLimits.descriptionBytes) bytes. Shorten the text that is too long.
                 """)
         }
         guard !definition.volumes.isEmpty, definition.volumes.allSatisfy({ $0.kind == .templateDisk }) else {
             throw Refused(
                 .invalidValue,
-                "A template needs at least one disk, and all its disks must have the kind template-disk. Choose a machine with disks.")
+                "A template needs at least one disk, and all its disks must be of kind template-disk. Choose a machine with disks.")
         }
         try check(definition.requirements)
         try requireHostAccess(to: definition.hostSettings, [], entry)
@@ -83,7 +83,8 @@ extension PoolState {
             }
             let name = template.name
             let news =
-                isApproved ? "All accounts may use template \(name) now." : "Template \(name) is no longer approved for all accounts."
+                isApproved
+                ? "Template \(name) is now approved for all accounts." : "Template \(name) is no longer approved for all accounts."
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:

@@ -26,7 +26,7 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .timeCorrected,
             """
-            The pool's time was \(ahead) s ahead and is correct again. Tokens and accounts created while the time was wrong will \
+            The pool's time was \(ahead) s ahead and has been corrected. Tokens and accounts created while the time was wrong will \
             expire as if they had been created now.
             """)
     }

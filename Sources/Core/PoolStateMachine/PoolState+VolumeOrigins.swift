@@ -44,7 +44,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            Volume \(name) of the kind \(kind.rawValue) cannot be \(deed). Use one of these kinds: \
+            Volume \(name) is of kind \(kind.rawValue) and cannot be \(deed). Use a volume of one of these kinds: \
             \(kinds.map(\.rawValue).joined(separator: ", ")).
             """)
     }
@@ -66,14 +66,17 @@ extension PoolState {
         guard isSameSort, original.kind != .package else {
             throw Refused(
                 .invalidValue,
-                "Volume \(original.name) has the kind \(original.kind.rawValue) and cannot be copied to a \(definition.kind.rawValue). "
-                    + "Choose another volume. The disk images of a package can be imported.")
+                "Volume \(original.name) is of kind \(original.kind.rawValue) and cannot be copied to kind \(definition.kind.rawValue). "
+                    + "Choose another volume. If the volume is a package (an uploaded image or OVA file), import its disk images instead.")
         }
         let wanted = size ?? original.size
         guard wanted == original.size || wanted > original.size && disks.contains(original.kind) else {
             throw Refused(
                 .invalidValue,
-                "Volume \(original.name) is \(original.size), and its copy cannot be \(wanted). Choose \(original.size.count)M or more.")
+                """
+                Volume \(original.name) has \(original.size) and does not fit into a copy of \(wanted). Choose \(original.size.count)M or \
+                more.
+                """)
         }
         try check(wanted, of: definition.name)
         // A clone takes no space before it is written to.
@@ -91,8 +94,9 @@ extension PoolState {
         throw Refused(
             .volumeInUse,
             """
-            A running virtual machine (\(name ?? "of another user")) uses volume \(volume.name), and this storage cannot copy a disk in \
-            use. \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
+            A running virtual machine (\(name ?? "of another user")) uses volume \(volume.name), and the repository cannot copy a disk \
+            that is in use. \
+            \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
             """)
     }
 
@@ -114,7 +118,8 @@ extension PoolState {
     /// A server fetches the file, so a user could reach addresses that only servers reach.
     private func check(_ url: String, _ entry: PoolEntry) throws(Refused) {
         guard role(of: entry.principal).map({ $0 >= .manager }) ?? false else {
-            throw Refused(.notAllowed, "Only a manager may let a server download a file. Download it yourself, then upload it.")
+            throw Refused(
+                .notAllowed, "Only a manager may download a file from a URL into the pool. Download the file yourself, then upload it.")
         }
         let rest = url.hasPrefix("https://") ? url.dropFirst(8) : url.hasPrefix("http://") ? url.dropFirst(7) : ""
         let host = rest.prefix { $0 != "/" && $0 != "?" && $0 != "#" }
@@ -125,7 +130,8 @@ extension PoolState {
         }
         guard !host.contains("@") else {
             throw Refused(
-                .invalidValue, "The URL has a password, which the pool's log would keep. Download the file yourself, then upload it.")
+                .invalidValue,
+                "The URL contains a password, which would be stored in the pool's log. Download the file yourself, then upload it.")
         }
     }
 

@@ -13,7 +13,7 @@ extension PoolState {
     func plan(_ definitions: [VolumeDefinition], _ owners: ObjectOwners, _ entry: PoolEntry) throws(Refused) -> [PlannedVolume] {
         guard !definitions.isEmpty else { return [] }
         guard definitions.count <= PoolLimits.volumesPerCommand else {
-            throw Refused(.invalidValue, "One request creates at most \(PoolLimits.volumesPerCommand) volumes. Create the others later.")
+            throw Refused(.invalidValue, "One request can create at most \(PoolLimits.volumesPerCommand) volumes. Create the others later.")
         }
         guard volumes.count + definitions.count <= PoolLimits.volumes else {
             throw Refused(.tooManyVolumes, "The pool has reached its limit of \(PoolLimits.volumes) volumes. Delete some first.")
@@ -99,8 +99,8 @@ extension PoolState {
             throw Refused(
                 .storageFull,
                 """
-                Repository \(repository.name) has \(space.free) free\(reserved). \(amount) are needed. Delete volumes there, or choose \
-                another repository: `ovm storage ls`.
+                Repository \(repository.name) has \(space.free) free\(reserved). This request needs \(amount). Delete volumes there, or \
+                choose another repository: `ovm storage ls`.
                 """)
         }
     }
@@ -113,8 +113,9 @@ extension PoolState {
         throw Refused(
             .quotaExceeded,
             """
-            Group \(group.name) has a disk quota of \(limit), and its volumes use \(used). \(added) more are needed. Delete volumes of \
-            the group, or ask an administrator for a larger quota: `ovm group set \(group.name) --disk \((used + added).count)M`.
+            Group \(group.name) has a disk quota of \(limit), and its volumes use \(used). This request needs \(added) more. Delete \
+            volumes of the group, or ask an administrator for a larger quota: \
+            `ovm group set \(group.name) --disk \((used + added).count)M`.
             """)
     }
 

@@ -44,8 +44,8 @@ extension PoolState {
             }
             let cure =
                 volume.kind == .iso
-                ? "Eject it: `ovm vm cd eject \(machine.name)`."
-                : "Detach it: `ovm vm disk detach \(machine.name) DEVICE`. `ovm vm show \(machine.name)` lists the devices."
+                ? "Eject the CD: `ovm vm cd eject \(machine.name)`."
+                : "Detach the disk: `ovm vm disk detach \(machine.name) DEVICE`. `ovm vm show \(machine.name)` lists the devices."
             return ("virtual machine \(machine.name) uses it", cure)
         }
         return template(having: volume).map { ("template \($0.name) uses it", "Delete the template: `ovm template rm \($0.name)`.") }
@@ -104,7 +104,10 @@ extension PoolState {
     private mutating func resize(_ volume: Volume, to size: Mebibytes, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard volume.kind == .disk else {
             throw Refused(
-                .volumeStateForbids, "Volume \(volume.name) is not the disk of a virtual machine. Only such disks can be resized.")
+                .volumeStateForbids,
+                """
+                Volume \(volume.name) cannot be resized, because it is not a virtual machine disk. `ovm disk ls` lists the disks.
+                """)
         }
         try requireReady(volume)
         try requireUnread(volume)
@@ -150,7 +153,8 @@ extension PoolState {
         changed.isApproved = isApproved
         store(changed)
         let news =
-            isApproved ? "All accounts may use volume \(volume.name) now." : "Volume \(volume.name) is no longer approved for all accounts."
+            isApproved
+            ? "Volume \(volume.name) is now approved for all accounts." : "Volume \(volume.name) is no longer approved for all accounts."
         note(entry, volume, .volumeChanged, news)
     }
 

@@ -338,7 +338,7 @@ extension RaftNode {
     mutating func transferLeadership(to wanted: ServerID?) {
         guard role == .leader else { return }
         guard let target = wanted ?? bestSuccessor, target != id, configuration.voters.contains(target) else {
-            return effects.append(.notice("Server \(id) stays leader. Only another voter that answers can take over."))
+            return effects.append(.notice("Server \(id) stays leader, because no other reachable voting server can take over."))
         }
         if let current = leading.transfer, wanted == nil || current.target == target { return }
         beginTransfer(to: target, stepsDown: leading.transfer?.stepsDown ?? false)

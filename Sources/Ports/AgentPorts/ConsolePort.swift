@@ -137,8 +137,8 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .notRunning: "Start the virtual machine, then try again."
         case .noConsole:
             """
-            Stop the virtual machine, add `serial = 'pty'` (text console of an HVM guest) or `vnc = 1` (display) with `ovm vm edit`, then \
-            start the virtual machine.
+            Stop the virtual machine and run `ovm vm edit`. Add `serial = 'pty'` for the text console of an HVM guest, or `vnc = 1` for a \
+            display. Then start the virtual machine again.
             """
         case .noLog:
             "Add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on the virtual machine's server, then reboot that server."

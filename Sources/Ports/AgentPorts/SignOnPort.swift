@@ -120,9 +120,9 @@ package enum SignOnFailure: Error, Hashable, Sendable {
 
     package var cause: String {
         switch self {
-        case .absent: "This server has no identity provider."
+        case .absent: "Single sign-on is not set up on this server."
         case .notConfigured(let cause), .unavailable(let cause), .refused(let cause): cause
-        case .tooMany: "Too many people are logging in with the identity provider."
+        case .tooMany: "Too many single sign-on logins are in progress."
         }
     }
 

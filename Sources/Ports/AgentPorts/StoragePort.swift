@@ -87,14 +87,14 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .refusedBefore(let path, let mark):
             """
-            The disk refused an earlier write to the pool database \(path), so the disk may lack the newest data. \
-            Check the disk, and reboot this server. If the disk is good, delete the file \(mark), then start the agent. If the disk \
-            is bad, replace it, remove this server from the pool, and join it again.
+            The disk refused an earlier write to the pool database \(path), so recent changes may be missing. Check the disk, and reboot \
+            this server. If the disk is healthy, delete the file \(mark), then start the agent. If the disk is faulty, replace it. Then \
+            remove this server from the pool, and join the server again.
             """
         case .schemaTooNew(let found, let supported):
             """
-            A newer agent has written the pool database: it has schema \(found), but this agent supports only schemas up to \(supported). \
-            Install the newer agent version again, and never downgrade a member of the pool.
+            The pool database was written by a newer version of ovm (schema \(found); this version supports up to \(supported)). Install \
+            the newer version again. Servers of a pool cannot be downgraded.
             """
         case .damaged(let path, let row):
             """
@@ -103,8 +103,8 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .recordTooNew(let path, let row, let cause):
             """
-            A newer agent has written the record \(row) of the pool database \(path): \(cause) \
-            Install the newest agent version on this server, then start the agent again.
+            The record \(row) in the pool database \(path) was written by a newer version of ovm: \(cause) Install the newest agent \
+            version on this server, then start the agent again.
             """
         case .inUse(let path):
             "The pool database \(path) is in use by another process. Stop the agent that runs on this data directory first."

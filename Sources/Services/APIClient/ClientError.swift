@@ -27,7 +27,7 @@ package enum ClientError: Error, Hashable, Sendable {
         case .problem(let problem):
             problem.commandLineDetail
         case .badAnswer(let cause):
-            "\(cause) Check the server's address and port. This computer and the server need the same version of ovm."
+            "\(cause) Check the server's address and port. Also check that this computer and the server run the same version of ovm."
         case .cancelled:
             "The request was cancelled before its answer arrived. Check whether the change was made. If not, repeat the command."
         case .taskFailed(let cause), .badRequest(let cause):

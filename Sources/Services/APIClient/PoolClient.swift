@@ -48,7 +48,7 @@ package struct PoolClient: Sendable {
     func follow<Document: PagedDocument>(_ list: inout Document, _ path: String) async throws(ClientError) {
         var pages = 1
         while let next = list.next {
-            guard pages < Self.pagesOfList else { throw .badAnswer(cause: "The list at \(path) has no end.") }
+            guard pages < Self.pagesOfList else { throw .badAnswer(cause: "The server returned too many pages for the list \(path).") }
             list.append(try await read(Document.self, path + (path.contains("?") ? "&" : "?") + "after=\(PercentText.encode(next))"))
             pages += 1
         }

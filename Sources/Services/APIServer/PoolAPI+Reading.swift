@@ -89,7 +89,7 @@ extension PoolAPI {
     }
 
     private static let rightsChanged = APIRefusal(
-        .unauthenticated, cause: "The rights of the account have changed since the connection was opened.", cure: "Connect again.")
+        .unauthenticated, cause: "Your account's permissions have changed since this connection was opened.", cure: "Connect again.")
 
     /// Reads the state without a check of the caller.
     ///

@@ -119,8 +119,8 @@ extension PoolAPI {
     /// The refusal for a successful write whose object no longer exists.
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "The change was made at index \(index), but the changed object was deleted afterwards.",
-            cure: "The events after index \(index) show who deleted it.")
+            .gone, cause: "Your change succeeded (log index \(index)), but the object has been deleted since.",
+            cure: "To see who deleted the object, read the events after index \(index).")
     }
 
     /// Returns the client's idempotency key with a digest of method, path and body; nil without a key.

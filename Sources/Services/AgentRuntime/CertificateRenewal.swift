@@ -85,8 +85,8 @@ package actor CertificateRenewal {
         log.log(
             level: isNearEnd ? .error : .warning,
             """
-            the certificate of this server, valid until \(lifetime.notAfter), could not be renewed. \(error.message) \
-            The agent tries again every hour. When the certificate has expired, clients reject this server.
+            the certificate of this server, valid until \(lifetime.notAfter), could not be renewed. \(error.message) The agent tries again \
+            every hour. If the certificate expires, clients will reject this server.
             """)
     }
 

@@ -16,8 +16,8 @@ struct StorageWorker: Sendable {
         guard let volumes else {
             return .failed(
                 cause: """
-                    The server of this task has no access to the pool's storage. \
-                    Add a server with the role `utility`: `ovm pool token create --role utility`.
+                    The server that runs this task has no access to the pool's storage. Add a server with the role `utility`: `ovm pool \
+                    token create --role utility`.
                     """)
         }
         return await withTaskGroup(of: StorageOperationResult?.self) { group in

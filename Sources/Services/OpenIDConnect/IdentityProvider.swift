@@ -76,7 +76,7 @@ package actor IdentityProvider: SignOnPort {
             switch answer.error {
             case "authorization_pending": return .waiting(isTooFast: false)
             case "slow_down": return .waiting(isTooFast: true)
-            case "expired_token": throw .refused(cause: "Nobody confirmed the login in time.")
+            case "expired_token": throw .refused(cause: "The login was not confirmed in the browser in time.")
             default: return .confirmed(try await port.person(provedBy: answer, nonce: nil, provider))
             }
         }
@@ -117,7 +117,7 @@ package actor IdentityProvider: SignOnPort {
     static func failure(ofError error: String) -> SignOnFailure {
         switch error {
         case "access_denied": return .refused(cause: "The identity provider denied the login.")
-        case "invalid_grant": return .refused(cause: "The identity provider no longer accepts the code of this login.")
+        case "invalid_grant": return .refused(cause: "The code for this login has expired or was already used.")
         case "invalid_client", "unauthorized_client":
             return .notConfigured(cause: "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json.")
         default:

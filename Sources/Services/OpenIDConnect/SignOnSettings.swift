@@ -56,9 +56,9 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
         do {
             self = try APIJSON.decode(SignOnSettings.self, from: Data(bytes))
         } catch DecodingError.keyNotFound(let key, _) {
-            throw Self.failure("it has no `\(key.stringValue)`")
+            throw Self.failure("the key `\(key.stringValue)` is missing")
         } catch DecodingError.typeMismatch(_, let context) {
-            throw Self.failure("\(context.codingPath.first?.stringValue ?? "a value") has a wrong type")
+            throw Self.failure("\(context.codingPath.first?.stringValue ?? "a value") has the wrong type")
         } catch {
             throw Self.failure("it cannot be decoded")
         }

@@ -34,7 +34,9 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
         guard let question, let handshake = event as? TLSHandshakeCompleted else {
             return context.fireUserInboundEventTriggered(event)
         }
-        guard question.isExpected(handshake.peer) else { return fail("Another server answered instead of the expected one", context) }
+        guard question.isExpected(handshake.peer) else {
+            return fail("A different server answered at the address of the virtual machine's server", context)
+        }
         send(.consoleCall(question.call), context)
     }
 
@@ -48,12 +50,12 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
     private func readFrame(_ context: ChannelHandlerContext) -> Bool {
         switch cutter.next(limit: frameBytes) {
         case .incomplete: return false
-        case .tooLong(let length): fail("The other agent sent a message that is too long: \(length) bytes", context)
+        case .tooLong(let length): fail("The virtual machine's server sent a message that is too long: \(length) bytes", context)
         case .frame(let bytes):
             do {
                 take(try PeerFrameCoding.decode(bytes), context)
             } catch {
-                fail("The other agent sent an invalid message", context)
+                fail("The virtual machine's server sent an invalid message", context)
             }
         }
         return !isEnding
@@ -69,7 +71,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
         case .consoleEnd(let failure): end(failure, context)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .transferCall, .transferAccepted, .transferBytes,
             .transferEnd:
-            fail("The other agent sent an unexpected message", context)
+            fail("The virtual machine's server sent an unexpected message", context)
         }
     }
 
@@ -94,7 +96,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        question?.opened.fail(ConsoleFailure.lost(cause: "The other agent closed the connection before it opened the console."))
+        question?.opened.fail(ConsoleFailure.lost(cause: "The virtual machine's server closed the connection before the console opened."))
         question = nil
     }
 
@@ -106,7 +108,8 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
     private func end(_ cause: ConsoleFailure?, _ context: ChannelHandlerContext) {
         guard !isEnding else { return }
         isEnding = true
-        question?.opened.fail(cause ?? ConsoleFailure.lost(cause: "The other agent ended the console before it was open."))
+        question?.opened.fail(
+            cause ?? ConsoleFailure.lost(cause: "The virtual machine's server ended the console session before it began."))
         question = nil
         context.fireUserInboundEventTriggered(ConsoleEnded(cause))
         context.close(promise: nil)

@@ -213,7 +213,7 @@ extension PeerNetwork: TransferPort {
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)
     }
 
-    private static let notThePeer = "The target server expects this domain from another server."
+    private static let notThePeer = "The target server expects this domain to arrive from a different source server."
 
     private func refuse(_ id: PeerConnectionID, _ stream: PeerTransferStream, _ cause: String) {
         // The place is free from now on, before the connection has closed.

@@ -31,7 +31,8 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherGeneration(false):
             "the pool was recovered without the other server; join that server again with an empty data directory"
         case .replaced: "a newer connection replaced this one"
-        case .frameTooLong(let length, let limit): "the other side tried to send a message of \(length) bytes, and the limit is \(limit)"
+        case .frameTooLong(let length, let limit):
+            "the other side tried to send a message that is too long: \(length) bytes, limit \(limit)"
         case .unreadableFrame(let reason): reason
         case .introducedWrongly: "the other side sent an unexpected message, or data that does not match its certificate"
         case .tooManyConsoles: "this agent has reached its limit of consoles"

@@ -128,7 +128,7 @@ package struct PoolJoin: Sendable {
         do {
             return try APIJSON.encode(document)
         } catch {
-            throw .invalid(cause: "The request cannot be encoded.", cure: "Report this with the version of ovm.")
+            throw .invalid(cause: "The request cannot be encoded.", cure: "Report this error, and include the output of `ovm --version`.")
         }
     }
 
@@ -150,7 +150,8 @@ package struct PoolJoin: Sendable {
                 certificate.belongs(to: attempt.key), certificate.identity?.serverID == answer.serverID
             else {
                 throw SetupError.invalid(
-                    cause: "The pool's answer does not match the join token.", cure: "Create a new token on a server that you trust.")
+                    cause: "The pool's answer does not match the join token.",
+                    cure: "You may have reached the wrong pool. Create a new token on a server that you trust, then join again.")
             }
             try directory.authorityFiles.write(CertificateAuthority(pool: token.poolText, certificate: authority, key: authorityKey))
             try certificate.write(to: directory.serverCertificate)

@@ -65,9 +65,10 @@ package struct PoolRecover: Sendable {
         for server in recovery.lostVoters {
             guard let address = NetworkAddress(server.peerAddress), await Self.answers(address, eventLoopGroup) else { continue }
             throw .invalid(
-                cause: "Server \(server.name) answers at \(address), so a recovery could give the pool two masters.",
+                cause: "Server \(server.name) still answers at \(address). A recovery now could leave the pool with two masters.",
                 cure: """
-                    If the pool still does not work, stop the agent on that server (`systemctl disable --now ovm-agent`), then try again.
+                    Check whether the pool works again. If not, stop the agent on \(server.name) (`systemctl disable --now ovm-agent`), \
+                    then repeat this command.
                     """)
         }
     }

@@ -43,7 +43,7 @@ package struct ServerSetup: Sendable {
         for path in storageRoots ?? [] where !AgentConfiguration.isStorageRoot(path) {
             throw .invalid(
                 cause: "\(path.prefix(80)) cannot be a storage root.",
-                cure: "Set --storage-root to an absolute path without a slash at its end.")
+                cure: "Set --storage-root to an absolute path without a trailing slash.")
         }
         self.storageRoots = storageRoots
         self.hardware = hardware

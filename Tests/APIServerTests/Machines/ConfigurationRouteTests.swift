@@ -108,6 +108,6 @@ struct ConfigurationRouteTests {
             #expect(answer.problem?.kind == .badConfiguration, "\(answer.text)")
         }
         let low = try await scene.send("PATCH", "/v1/vms/web01", #"{"maximumMemoryMiB": 512}"#)
-        #expect(low.status == 409 && low.problem?.detail.contains("less than the memory of 1024 MiB") == true, "\(low.text)")
+        #expect(low.status == 409 && low.problem?.detail.contains("memory (1024 MiB) would exceed") == true, "\(low.text)")
     }
 }

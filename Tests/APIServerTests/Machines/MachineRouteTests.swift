@@ -115,7 +115,7 @@ struct MachineRouteTests {
             let request = CreateMachineRequest(configuration: text, preferredServers: nil, name: name)
             let answer = try await scene.send("POST", "/v1/vms", bytes: Array(try APIJSON.encode(request)))
             let warnings = try answer.document(MachineCreatedDocument.self).warnings
-            return warnings.filter { $0.message.contains(" too. ") }.map { "\($0.line): \($0.message)" }
+            return warnings.filter { $0.message.contains(" already uses ") }.map { "\($0.line): \($0.message)" }
         }
 
         let original = try await create("web01")
@@ -123,8 +123,8 @@ struct MachineRouteTests {
 
         #expect(original.isEmpty)
         #expect(copy.count == 2)
-        #expect(copy.first?.hasPrefix("3: Virtual machine web01 has the MAC address 00:16:3e:00:00:01 too.") == true, "\(copy)")
-        #expect(copy.last?.hasPrefix("4: Virtual machine web01 uses the disk /OVS/a.img too.") == true, "\(copy)")
+        #expect(copy.first?.hasPrefix("3: Virtual machine web01 already uses the MAC address 00:16:3e:00:00:01.") == true, "\(copy)")
+        #expect(copy.last?.hasPrefix("4: Virtual machine web01 already uses the disk /OVS/a.img,") == true, "\(copy)")
     }
 
     @Test("an unknown name in a request's body is refused with a similar name")
@@ -261,7 +261,7 @@ struct MachineRouteTests {
         #expect(try changed.document(MachineDocument.self).requirements.memoryMiB == 512)
         #expect(created.status == 201 && ruled.status == 201, "\(created.text) \(ruled.text)")
         #expect(try created.document(MachineCreatedDocument.self).machine.name == "web02")
-        #expect(unseen.status == 410 && unseen.problem?.detail.contains("was made at index") == true)
+        #expect(unseen.status == 410 && unseen.problem?.detail.contains("Your change succeeded") == true)
         #expect(await scene.gateway.state.machines.isEmpty)
     }
 
@@ -317,7 +317,7 @@ struct MachineRouteTests {
         #expect(answer.status == 409)
         #expect(answer.problem?.kind == .noPlacement)
         #expect(answer.problem?.servers?.map { $0.refusal?.type } == ["not-enough-memory", "not-preferred"])
-        #expect(answer.problem?.servers?.first?.refusal?.message == "alpha has 4096 MiB of memory free, 5000 MiB are needed.")
+        #expect(answer.problem?.servers?.first?.refusal?.message == "alpha has 4096 MiB of memory free, but the machine needs 5000 MiB.")
     }
 
     @Test("an explanation of a machine that cannot start has the same reason as the start, unless its server is assumed to be gone")

@@ -80,7 +80,7 @@ struct TokenAndJoinTests {
         let again = try await scene.send("POST", "/v1/tokens", headers: key)
 
         #expect(again.status == 409)
-        #expect(again.problem?.detail.contains("shown only once") == true)
+        #expect(again.problem?.detail.contains("cannot be shown again") == true)
     }
 
     @Test("a joining server becomes a member with its own certificate, and can repeat the request with the same key")

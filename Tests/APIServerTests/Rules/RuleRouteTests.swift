@@ -117,7 +117,7 @@ struct RuleRouteTests {
         #expect(try changed.document(MachineDocument.self).rules == ["pair", "spread"])
         #expect(try left.document(MachineDocument.self).rules == ["spread"])
         #expect(refused.status == 409 && refused.problem?.refusal == "rule-membership")
-        #expect(refused.problem?.cure == "Set such a tag on web03 to make it a member.")
+        #expect(refused.problem?.cure == "To add virtual machine web03 to the rule, set a matching tag on the machine.")
         #expect(try await scene.send("GET", "/v1/vms/web03").document(MachineDocument.self).requirements.memoryMiB == 300)
         #expect(try await scene.send("PATCH", "/v1/vms/web03", #"{"addRules": ["none"]}"#).status == 404)
     }
@@ -135,7 +135,7 @@ struct RuleRouteTests {
 
         #expect(refused.status == 409)
         #expect(refused.problem?.servers?.map { $0.refusal?.type } == ["not-preferred", "kept-apart"])
-        #expect(explained.servers.last?.refusal?.message == "beta has web01, which rule spread keeps apart from this virtual machine.")
+        #expect(explained.servers.last?.refusal?.message == "beta hosts web01, which rule spread keeps apart from this virtual machine.")
     }
 
     @Test("an explanation lists the soft rules that would be broken with the score")
@@ -151,7 +151,7 @@ struct RuleRouteTests {
         #expect(explained.servers.map(\.server) == ["alpha", "beta"])
         #expect(
             explained.servers.map(\.brokenRules) == [
-                nil, [BrokenRuleDocument(rule: "apart", message: "beta breaks the soft rule apart: it has web01.")],
+                nil, [BrokenRuleDocument(rule: "apart", message: "beta breaks the soft rule apart, because it hosts web01.")],
             ])
     }
 

@@ -67,7 +67,8 @@ struct FirstBootDocuments {
             let parts = address.split(separator: "/", omittingEmptySubsequences: false)
             let bits = parts.count == 2 ? Int(parts[1]) : nil
             guard let family = family(of: String(parts[0])), let bits, (1...(family == AF_INET ? 32 : 128)).contains(bits) else {
-                throw refusal("The address \(PlainText.shown(address)) for the first boot is invalid", "Use one such as 10.0.0.7/24.")
+                throw refusal(
+                    "The address \(PlainText.shown(address)) for the first boot is invalid", "Use an address such as 10.0.0.7/24.")
             }
             if let gateway = settings.gateway {
                 guard Self.family(of: gateway) == family else {
@@ -79,7 +80,8 @@ struct FirstBootDocuments {
             }
         }
         for server in settings.nameServers where family(of: server) == nil {
-            throw refusal("The name server \(PlainText.shown(server)) for the first boot is not an IP address", "Use one such as 10.0.0.2.")
+            throw refusal(
+                "The name server \(PlainText.shown(server)) for the first boot is not an IP address", "Use an address such as 10.0.0.2.")
         }
         let interface = Network.Interface(
             match: .init(name: "e*"), dhcp4: settings.address == nil ? true : nil, addresses: settings.address.map { [$0] }, routes: routes,
@@ -99,7 +101,7 @@ struct FirstBootDocuments {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         do { return String(decoding: try encoder.encode(document), as: UTF8.self) + "\n" } catch {
-            throw refusal("The settings for the first boot cannot be written as JSON", "Use only plain text in them.")
+            throw refusal("The settings for the first boot cannot be written as JSON", "Use only plain text in these settings.")
         }
     }
 }

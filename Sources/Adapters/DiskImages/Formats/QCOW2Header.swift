@@ -26,7 +26,7 @@ enum QCOW2Header {
                 "Convert it on your computer with `qemu-img convert -O qcow2 FILE new.qcow2`, then upload new.qcow2.")
         }
         guard fields.number(at: 8, as: UInt64.self) == 0 else {
-            throw image.refusal("needs another file\(backingName(of: image, fields))", flatten)
+            throw image.refusal("depends on a backing file\(backingName(of: image, fields))", flatten)
         }
         guard fields.number(at: 32, as: UInt32.self) == 0 else {
             throw image.refusal(

@@ -15,7 +15,7 @@ enum VHDFooter {
         let type: UInt32 = fields.number(at: 60)
         guard type != differencing else {
             throw image.refusal(
-                "needs another VHD file",
+                "depends on a parent VHD file",
                 "Merge the files, for example with Merge-VHD of Hyper-V, then upload the result.")
         }
         guard type == 2 || type == 3 else { throw image.refusal("is a VHD file of the unknown type \(type)", "Upload the file again.") }

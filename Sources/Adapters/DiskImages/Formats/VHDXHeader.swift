@@ -40,7 +40,7 @@ enum VHDXHeader {
                 let value = Fields(bytes: try image.bytes(at: place, count: 8), order: .little)
                 guard value.number(at: 4, as: UInt32.self) & hasParent == 0 else {
                     throw image.refusal(
-                        "needs another VHDX file",
+                        "depends on a parent VHDX file",
                         "Merge the files, for example with Merge-VHD of Hyper-V, then upload the result.")
                 }
             case diskSize:

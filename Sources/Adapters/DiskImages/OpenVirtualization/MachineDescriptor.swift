@@ -30,7 +30,7 @@ struct MachineDescriptor: Hashable {
         let systems = envelope.children("VirtualSystem")
         guard systems.count == 1, envelope.child("VirtualSystemCollection") == nil, let system = systems.first else {
             throw Mistake(
-                cause: "must describe exactly one virtual machine", advice: "Export each machine as an OVA file of its own.")
+                cause: "must describe exactly one virtual machine", advice: "Export each machine as a separate OVA file.")
         }
         let items = system.child("VirtualHardwareSection")?.children.compactMap(Item.init) ?? []
         name = String((system.value("Name") ?? system.attributes["id"] ?? "").prefix(80))

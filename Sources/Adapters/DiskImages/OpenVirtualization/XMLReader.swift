@@ -45,7 +45,7 @@ struct XMLReader {
                 let name = try readName()
                 skipBlanks()
                 guard skip(">"), let element = open.popLast(), element.name == name else {
-                    throw mistake("ends an element that is not open")
+                    throw mistake("has a closing tag without a matching opening tag")
                 }
                 guard !open.isEmpty else { return element }
                 open[open.count - 1].add(element)
@@ -62,7 +62,7 @@ struct XMLReader {
                 }
             }
         }
-        throw mistake("ends within an element")
+        throw mistake("ends before all elements are closed")
     }
 
     private mutating func readText(into open: inout [XMLElement]) throws(Mistake) {

@@ -54,7 +54,7 @@ struct Sandbox: Sendable {
         var output: [UInt8] = []
         try run(job, check: check) { (part) throws(VolumeError) in
             guard output.count + part.count <= Self.outputLimit else {
-                throw VolumeError(.other, "The output of \(job.program) about the file is too long. Choose another disk image.")
+                throw VolumeError(.other, "\(job.program) printed too much output while reading the file. Choose another disk image.")
             }
             output += part
         }

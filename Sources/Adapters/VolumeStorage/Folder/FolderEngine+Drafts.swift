@@ -87,7 +87,7 @@ extension FolderEngine {
         guard status.isFile, let note = try note(of: location), note.job == job.number else {
             throw .other(
                 """
-                The file \(location.path) exists already. Choose another name for the new volume, or check the repository with \
+                The file \(location.path) already exists. Choose another name for the new volume, or check the repository with \
                 `ovm storage check`.
                 """)
         }

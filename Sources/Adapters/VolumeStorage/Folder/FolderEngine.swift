@@ -36,7 +36,7 @@ struct FolderEngine: FileEngine {
             throw .other(
                 """
                 The file \(root.path)/\(RepositoryMarker.name) is damaged. If the folder is not a repository, delete the file. \
-                Otherwise write the identity from `ovm storage show` into the file: {"identity": "UUID"}.
+                If the folder is a repository, write its identity (from `ovm storage show`) into the file: {"identity": "UUID"}.
                 """)
         }
         return identity
@@ -77,8 +77,8 @@ struct FolderEngine: FileEngine {
             VolumeError(
                 .full,
                 """
-                \(place.location) is too full (\(space.free >> 20) MiB free). \(need) \(space.reserve >> 20) MiB must stay free for running \
-                machines. Delete volumes that nobody uses, then try again.
+                \(place.location) is too full (\(space.free >> 20) MiB free). \(need) \(space.reserve >> 20) MiB must stay free for \
+                running machines. Delete volumes that nobody uses, then try again.
                 """))
     }
 

@@ -20,6 +20,6 @@ enum HostFolders {
         defer { free(real) }
         let target = String(cString: real)
         guard system.contains(where: { StoragePath.isAt(target, orBelow: $0) || StoragePath.isBelow($0, target) }) else { return }
-        throw .other("\(path) has files of the server's operating system. Use another folder, for example /srv/ovm or a mount point.")
+        throw .other("\(path) contains files of the server's operating system. Use another folder, for example /srv/ovm or a mount point.")
     }
 }

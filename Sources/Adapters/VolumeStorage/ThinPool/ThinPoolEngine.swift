@@ -84,7 +84,7 @@ struct ThinPoolEngine: StorageEngine {
     func requireSpace(for bytes: Int64) throws(StorageStop) {
         let pool = try requirePool()
         guard pool.used + Double(bytes) / Double(max(1, pool.bytes)) * 100 > Self.fullest else { return }
-        let need = bytes > 0 ? "and the task needs \(Mebibytes(roundingUp: bytes)) more" : "so the task has stopped"
+        let need = bytes > 0 ? "and the task needs \(Mebibytes(roundingUp: bytes)) more" : "so the task was stopped"
         throw .failed(
             VolumeError(
                 .full,
@@ -112,7 +112,7 @@ struct ThinPoolEngine: StorageEngine {
     /// Returns the volumes of the pool, after checks of the repository and of the name.
     private func volumes(for file: String) throws(StorageStop) -> [LogicalVolumes.Volume] {
         guard Self.isName(file), !Self.isReserved(file) else {
-            throw .other("LVM allows no volume with the name \"\(file)\". Choose another name.")
+            throw .other("LVM does not allow the volume name \"\(file)\". Choose another name.")
         }
         _ = try requirePool()
         return try lvm.volumes()
@@ -132,7 +132,7 @@ struct ThinPoolEngine: StorageEngine {
         guard volume.tags.contains("\(Self.jobTag)\(job)") else {
             throw .other(
                 """
-                The logical volume \(lvm.group)/\(file) exists already. Choose another name for the new volume, or check the repository \
+                The logical volume \(lvm.group)/\(file) already exists. Choose another name for the new volume, or check the repository \
                 with `ovm storage check`.
                 """)
         }

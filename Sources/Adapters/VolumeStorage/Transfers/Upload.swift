@@ -58,7 +58,7 @@ final class Upload: Sendable {
         let received = received
         return .failed(
             VolumeError(
-                .wrongOffset(expected: received), "The server has \(received) bytes of the upload. Send the rest."))
+                .wrongOffset(expected: received), "The server has received \(received) bytes of the upload. Send the rest."))
     }
 
     private func append(_ bytes: [UInt8], at offset: Int64, _ writer: inout Writer) throws(StorageStop) -> Int64 {
@@ -170,6 +170,7 @@ enum FileDigest {
     /// Refuses a file that is not the one that was announced.
     static func require(_ expected: SHA256Digest?, _ found: SHA256Digest) throws(StorageStop) {
         guard let expected, expected != found else { return }
-        throw .other("The file has the SHA-256 \(found), but \(expected) was expected. Check the file and the checksum, then try again.")
+        throw .other(
+            "The SHA-256 checksum of the file is \(found), but \(expected) was expected. Check the file and the checksum, then try again.")
     }
 }

@@ -102,7 +102,7 @@ package enum TransferCall {
             switch (pumped, result) {
             case (.streamFailed(let failure), _): return .failed(cause: failure.cause)
             case (.brokeOff, .done):
-                return .failed(cause: "The copy of the virtual machine's memory was interrupted. Repeat the migration.")
+                return .failed(cause: "The transfer of the virtual machine's memory was interrupted. Repeat the migration.")
             case (.brokeOff, _), (.whole, _): return result
             }
         }

@@ -17,7 +17,7 @@ package struct DeviceModelPlan: Hashable, Sendable {
         isRestricted = false
         keys.warn(
             "disk", element: index,
-            "The device model runs as root, without restrictions, because it serves the disk \(disks[index].device).")
+            "The device model (QEMU) runs as root, without restrictions, because it serves the disk \(disks[index].device).")
     }
 }
 

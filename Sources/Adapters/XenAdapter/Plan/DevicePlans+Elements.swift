@@ -33,7 +33,9 @@ extension XenRefusal {
         _ element: String, _ read: (String) throws(DomainConfigurationError) -> Device
     ) throws(XenRefusal) -> Device {
         // A C string ends at its first zero byte.
-        guard !element.utf8.contains(0) else { throw XenRefusal(cause: "The device settings contain a zero byte.", cure: "Remove it.") }
+        guard !element.utf8.contains(0) else {
+            throw XenRefusal(cause: "The device settings contain a zero byte.", cure: "Remove the zero byte.")
+        }
         do throws(DomainConfigurationError) { return try read(element) } catch {
             throw XenRefusal(cause: "The device settings cannot be read: found \(error.found).", cure: "Write \(error.expected).")
         }

@@ -55,7 +55,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    the device model runs restricted and cannot serve this disk. Stop the virtual machine, then attach the disk
+                    the device model (QEMU) runs with restricted privileges and cannot serve this disk. Stop the virtual machine, then \
+                    attach the disk
                     """)
         }
         // Record the disk before the guest can write to it.
@@ -127,8 +128,8 @@ extension XenHypervisor {
         throw XenFailure(
             what,
             reason: """
-                the drive was empty when the virtual machine started, so a medium would crash the device model. Stop the virtual \
-                machine, then insert the medium
+                the drive was empty when the virtual machine started, so inserting a medium now would crash the device model (QEMU). Stop \
+                the virtual machine, then insert the medium
                 """)
     }
 

@@ -73,8 +73,8 @@ extension XenHypervisor {
             guard now - reported >= Self.slowness else { return }
             log.warning(
                 """
-                domain \(domain) has ended, but its last writes are not stored yet. Its virtual machine can start after they are stored. \
-                Check the storage. If the storage does not recover, restart this server
+                domain \(domain) has ended, but its last writes are not stored yet. The virtual machine cannot start until these writes \
+                are stored. Check the storage. If the storage does not recover, restart this server
                 """)
             return
         }

@@ -26,7 +26,7 @@ extension XenHypervisor {
                 do throws(FileFailure) { return try file.syncName() } catch { throw XenFailure(what, reason: error.reason) }
             }
             try unsuspend(domain, what, context)
-            throw XenFailure(what, reason: "the agent ended during the suspend, so the guest was resumed")
+            throw XenFailure(what, reason: "the agent stopped during the suspend, so the guest was resumed")
         }
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)
@@ -63,7 +63,7 @@ extension XenHypervisor {
     private func removePatiently(_ path: String, _ what: String) throws(XenFailure) {
         for _ in 0..<30 {
             do throws(XenFailure) { return try remove(path, what) } catch {
-                log.warning("\(error.sentence) The agent tries again.")
+                log.warning("\(error.sentence) The agent will try again.")
                 sleep(10)
             }
         }

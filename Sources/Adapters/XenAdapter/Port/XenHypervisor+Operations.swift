@@ -40,13 +40,13 @@ extension XenHypervisor {
     /// - Returns: the domain's UUID.
     @discardableResult
     func requireOwnership(of domain: UInt32, _ what: String, _ context: XenContext) throws(XenFailure) -> UniqueIdentifier {
-        guard domain != 0 else { throw XenFailure(what, reason: "it is Domain-0") }
+        guard domain != 0 else { throw XenFailure(what, reason: "the domain is Domain-0") }
         var info = libxl_dominfo()
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         let uuid = Self.uuid(of: info)
         library.libxl.libxl_dominfo_dispose(&info)
         guard ownership(of: domain, uuid, try XenStore(library)) != nil else {
-            throw XenFailure(what, reason: "it does not belong to the pool, so ovm does not change it")
+            throw XenFailure(what, reason: "the domain does not belong to the pool, and ovm changes only the pool's domains")
         }
         return uuid
     }
@@ -54,7 +54,7 @@ extension XenHypervisor {
     /// Rejects an incomplete domain, which lacks devices or memory. It remains if an agent ended while it built the domain.
     private func requireWhole(_ domain: UInt32, _ what: String) throws(XenFailure) {
         guard try XenStore(library).bytes("/local/domain/\(domain)/\(OwnershipRecord.builtNode)", longest: 1) != nil else {
-            throw XenFailure(what, reason: "it was not built completely, so it can only be destroyed")
+            throw XenFailure(what, reason: "the domain was not built completely and can only be destroyed")
         }
     }
 
@@ -160,7 +160,7 @@ extension XenHypervisor {
             try context.require(library.libxl.libxl_get_free_memory(context.handle, &free), what)
             if free >= needed { return }
             guard ContinuousClock.now < deadline else {
-                throw XenFailure(what, reason: "it needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free")
+                throw XenFailure(what, reason: "the domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free")
             }
             usleep(200_000)
         }

@@ -152,8 +152,8 @@ package final class XenHypervisor: HypervisorPort {
                 return .failed(
                     cause:
                         """
-                        Too many Xen operations are stuck or queued, so this one was not started. Read the agent's log on the server of \
-                        the virtual machine: `journalctl -u ovm-agent`.
+                        Too many Xen operations are stuck or queued, so this operation was not started. Read the agent's log on the server \
+                        of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut, .cancelled:
                 return .failed(cause: "The agent stopped waiting for Xen to \(what). The result is unknown.")

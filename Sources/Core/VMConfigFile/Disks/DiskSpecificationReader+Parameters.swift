@@ -129,7 +129,7 @@ extension DiskSpecificationReader {
     }
 
     private func refuseSecond(_ what: String, _ value: Substring) -> DomainConfigurationError {
-        refusal(found: "a second \(what) \(DisplayText.quoted(value)) in one disk", expected: "each disk parameter once")
+        refusal(found: "a second \(what) \(DisplayText.quoted(value)) in one disk", expected: "each disk parameter only once")
     }
 
     private static func isPlain(_ device: Substring) -> Bool {

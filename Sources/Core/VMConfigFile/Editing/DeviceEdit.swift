@@ -158,7 +158,7 @@ extension DomainSettings {
         writeOutIdentities(uuid)
         if let given = added.mac, interfaces.contains(where: { $0.mac == given }) {
             throw DeviceEditRefusal(
-                kind: .taken, cause: "Interface \(given) already exists.", cure: "Choose another MAC address, or leave it out.")
+                kind: .taken, cause: "Interface \(given) already exists.", cure: "Choose another MAC address, or omit the address.")
         }
         if let given = added.deviceID, interfaces.contains(where: { $0.deviceID == given }) {
             throw DeviceEditRefusal(

@@ -6,8 +6,8 @@ extension DomainInterpreter {
     }
 
     mutating func readMemory() throws(DomainConfigurationError) -> Amount {
-        let memory = try number("memory", ConfigurationLimits.memoryMebibytes, unit: " of MiB, without unit,")
-        let maximum = try number("maxmem", ConfigurationLimits.memoryMebibytes, unit: " of MiB, without unit,")
+        let memory = try number("memory", ConfigurationLimits.memoryMebibytes, unit: " of MiB (without a unit)")
+        let maximum = try number("maxmem", ConfigurationLimits.memoryMebibytes, unit: " of MiB (without a unit)")
         if let memory, let maximum, maximum.value < memory.value {
             throw refusal(
                 at: maximum.position, found: "maxmem = \(maximum.value) (less than memory = \(memory.value))",
@@ -78,8 +78,8 @@ extension DomainInterpreter {
     private static func deed(insteadOf action: DomainAction) -> String? {
         switch action {
         case .destroy, .restart, .preserve, .coredumpDestroy, .coredumpRestart: nil
-        case .renameRestart: "Instead, it restarts the machine without keeping the old domain"
-        case .softReset: "Instead, it restarts the machine"
+        case .renameRestart: "Instead, the pool restarts the machine without keeping the old domain"
+        case .softReset: "Instead, the pool restarts the machine"
         }
     }
 }

@@ -85,7 +85,8 @@ struct OracleRepositoryReader {
         let uuid = settings.uuid ?? OracleNames.uuid(of: folder, in: identity)
         settings.uuid = uuid
         if kind != .seeds, let other = folderByUUID.updateValue(folder, forKey: uuid) {
-            return report(path, "\(path) has the UUID of \(other). Delete the `uuid` line in the copy, then adopt the repository again.")
+            return report(
+                path, "\(path) has the same UUID as \(other). Delete the `uuid` line in the copy, then adopt the repository again.")
         }
         let known = kind == .seeds ? template(with: settings.disks) : present.machines[uuid]
         let name =
@@ -132,7 +133,12 @@ struct OracleRepositoryReader {
         guard isOwn, !disk.isCDROM else { return nil }
         if let owner = ownerByPath[path] {
             if !disk.access.isShared {
-                report(path, "\(path) is a disk of both \(owner) and \(machine). Copy the disk for one of them before you start both.")
+                report(
+                    path,
+                    """
+                    \(path) is a disk of both \(owner) and \(machine). Before you run both machines, give one of them its own copy of the \
+                    disk.
+                    """)
             }
             return nil
         }

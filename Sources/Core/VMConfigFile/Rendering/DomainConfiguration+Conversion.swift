@@ -23,7 +23,7 @@ extension DomainConfiguration {
         guard reader == .xl || again.settings == settings else {
             throw DomainConfigurationError(
                 file: file, at: start, found: "a text whose conversion would change its meaning, which is a bug in ovm",
-                expected: "the text in a simpler way, and report the file")
+                expected: "the configuration in a simpler way. Please also report this bug, and include the file")
         }
         let all = (warnings + losses(for: reader)).enumerated().sorted { left, right in
             (left.element.line, left.element.column, left.offset) < (right.element.line, right.element.column, right.offset)
@@ -53,8 +53,8 @@ extension DomainConfiguration {
             return ConfigurationWarning(
                 line: position.line, column: position.column,
                 message: """
-                    The disk \(disk.virtualDevice) is shared. xl does not know the access \(disk.access.rawValue), so the new text has \
-                    \(plain.rawValue).
+                    The disk \(disk.virtualDevice) is shared. xl does not support the access mode \(disk.access.rawValue), so the \
+                    converted file uses \(plain.rawValue).
                     """)
         }
     }

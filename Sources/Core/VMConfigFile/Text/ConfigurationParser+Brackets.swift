@@ -79,7 +79,7 @@ extension ConfigurationParser {
         guard count >= ConfigurationLimits.listElements else { return }
         throw refusal(
             at: scanner.position, found: "more than \(ConfigurationLimits.listElements) elements in one list",
-            expected: "at most that many")
+            expected: "a shorter list")
     }
 
     /// Refuses an unclosed bracket. The error names the position of the opening bracket, because the mistake is there and not at the end of

@@ -81,6 +81,6 @@ extension ConfigurationParser {
     private func refuseEscape(at position: SourcePosition) -> DomainConfigurationError {
         refusal(
             at: position, found: "an invalid escape sequence",
-            expected: "\\xHH, \\OOO or \\uHHHH with all digits, but not for the character zero")
+            expected: "\\xHH, \\OOO or \\uHHHH with all digits. The zero byte is not allowed")
     }
 }

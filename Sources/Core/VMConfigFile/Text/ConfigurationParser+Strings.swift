@@ -76,9 +76,9 @@ extension ConfigurationParser {
 
     private func refuseContent(of byte: UInt8, startedAt position: SourcePosition) -> DomainConfigurationError {
         if byte == 0 {
-            return refusal(at: scanner.position, found: "a zero byte in a string", expected: "the string without it")
+            return refusal(at: scanner.position, found: "a zero byte in a string", expected: "the string without the zero byte")
         }
         return refusal(
-            at: position, found: "a string of more than \(ConfigurationLimits.stringBytes) bytes", expected: "a shorter one")
+            at: position, found: "a string of more than \(ConfigurationLimits.stringBytes) bytes", expected: "a shorter string")
     }
 }

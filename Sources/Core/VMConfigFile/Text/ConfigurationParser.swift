@@ -73,7 +73,7 @@ struct ConfigurationParser {
         case UInt8(ascii: "["), UInt8(ascii: "{"), UInt8(ascii: "("):
             guard depth < ConfigurationLimits.nestingDepth else {
                 throw refusal(
-                    at: position, found: "more than \(ConfigurationLimits.nestingDepth) brackets inside one another",
+                    at: position, found: "more than \(ConfigurationLimits.nestingDepth) levels of nested brackets",
                     expected: "fewer nested lists")
             }
             if byte == UInt8(ascii: "[") { return try parseList(depth: depth + 1) }
@@ -112,7 +112,7 @@ struct ConfigurationParser {
         _ = scanner.take { TextScanner.isWordPart($0) || $0 == UInt8(ascii: ".") }
         let literal = String(decoding: scanner.bytes[start..<scanner.index], as: UTF8.self)
         guard literal.utf8.count <= ConfigurationLimits.nameBytes else {
-            throw refusal(at: position, found: "a number of \(literal.utf8.count) characters", expected: "a shorter one")
+            throw refusal(at: position, found: "a number of \(literal.utf8.count) characters", expected: "a shorter number")
         }
         switch Numeral(literal) {
         case .integer(let value, let isOctal):

@@ -16,8 +16,8 @@ extension AgentHalt {
             }
         return AgentHalt(
             message: """
-                Cannot listen on \(address): \(obstacle.cause). \(obstacle.cure), or change `\(setting)` in agent.json; \
-                then restart the agent.
+                Cannot listen on \(address): \(obstacle.cause). \(obstacle.cure), or change `\(setting)` in agent.json. Then restart the \
+                agent.
                 """)
     }
 

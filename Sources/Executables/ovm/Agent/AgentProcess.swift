@@ -146,7 +146,8 @@ struct AgentProcess {
 
     private func countRuns() async {
         await RunCounter(of: directory).keepCounting { error in
-            log.error("cannot update the run counter, which detects an older copy of the data directory: \(error.message)")
+            log.error(
+                "cannot update the run counter (used to detect a data directory that was restored from an old copy): \(error.message)")
         }
     }
 

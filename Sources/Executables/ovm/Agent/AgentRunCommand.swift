@@ -11,11 +11,13 @@ struct AgentRunCommand: AsyncParsableCommand {
         commandName: "run",
         abstract: "Run this server's agent until SIGTERM or Ctrl-C.",
         discussion: """
-            Virtual machines keep running when the agent stops. The agent takes them over when it starts again.
-            After a boot, the agent waits up to 5 minutes for Xen.
+            Virtual machines keep running when the agent stops. When the agent starts again, it resumes managing them.
+
+            After the server boots, the agent waits up to 5 minutes for Xen to become ready.
+
             Exit status 0: the agent stopped normally.
-            Exit status 1: an error stopped the agent. The last line that the agent printed shows the error. Fix it before you start the \
-            agent again.
+            Exit status 1: an error stopped the agent. The last line of the output shows the error. Fix the cause before you restart the \
+            agent.
 
               ovm agent run
               ovm agent run --data /srv/ovm --log-level debug
@@ -24,10 +26,10 @@ struct AgentRunCommand: AsyncParsableCommand {
     @Option(help: "The data directory that `ovm pool bootstrap` or `ovm pool join` created.", completion: .directory)
     var data = DataDirectory.standardPath
 
-    @Option(help: "The lowest level of log lines to print: trace, debug, info, notice, warning, error or critical.")
+    @Option(help: "The minimum log level: trace, debug, info, notice, warning, error or critical.")
     var logLevel = "info"
 
-    @Option(help: "For developers: a folder with the files of the web UI (default: the web UI in this program).", completion: .directory)
+    @Option(help: "For developers: serve the web UI from this folder (default: the built-in web UI).", completion: .directory)
     var pages: String?
 
     /// The web UI that the agent serves.

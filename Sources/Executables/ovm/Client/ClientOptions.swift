@@ -11,8 +11,8 @@ struct ClientOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "The pool file, with the pool's servers and your token.",
-            discussion: "Default: $OVM_POOL, else ~/.config/ovm/pool.json, else /var/lib/ovm/pool.json.", valueName: "file"),
+            "The pool file, which contains the server addresses and your access token.",
+            discussion: "Default: the first of $OVM_POOL, ~/.config/ovm/pool.json and /var/lib/ovm/pool.json.", valueName: "file"),
         completion: .file(extensions: ["json"]))
     var pool: String?
 
@@ -23,7 +23,7 @@ struct ClientOptions: ParsableArguments {
 struct ReadingOptions: ParsableArguments {
     @OptionGroup var client: ClientOptions
 
-    @Flag(help: "Fail if there is no Server Pool Master, instead of showing the last known state.")
+    @Flag(help: "Fail if the pool has no master. By default, the last known state is shown in that case.")
     var fresh = false
 }
 
@@ -31,13 +31,13 @@ struct ReadingOptions: ParsableArguments {
 struct AnswerOptions: ParsableArguments {
     @Option(
         name: .shortAndLong,
-        help: "The output format: a table, a wide table with more columns, json, yaml, or only the names, one per line.")
+        help: "The output format. 'wide' adds more columns; 'name' prints only the names, one per line.")
     var output: OutputForm = .table
 
     @Flag(help: "Omit the table headings.")
     var noHeaders = false
 
-    @Option(help: "Colours for statuses. auto: only on a terminal, and only if NO_COLOR is not set.")
+    @Option(help: "When to colour statuses. 'auto' uses colour on a terminal, unless NO_COLOR is set.")
     var color: ColourChoice = .auto
 
     /// The output form that these options select.
@@ -51,7 +51,7 @@ struct AnswerOptions: ParsableArguments {
 
 /// The option of all commands that change something.
 struct ReasonOption: ParsableArguments {
-    @Option(name: .long, help: "The reason for the change, for the event log; at most 256 bytes.")
+    @Option(name: .long, help: "A reason to record in the event log (at most 256 bytes).")
     var reason: String?
 
     func validate() throws {
@@ -65,7 +65,7 @@ struct ReasonOption: ParsableArguments {
 
 /// The option of all commands that start a task.
 struct WaitOption: ParsableArguments {
-    @Flag(name: .long, help: "Return when the task has started; do not wait for its end.")
+    @Flag(name: .long, help: "Return as soon as the task has started, without waiting for it to finish.")
     var noWait = false
 }
 

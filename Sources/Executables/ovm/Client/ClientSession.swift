@@ -28,7 +28,7 @@ enum ClientSession {
                 // Status 3 means that nothing was changed.
                 if hasWritten, (error as? ClientError)?.exitCode == 3 {
                     throw ClientError.outcomeUnknown(
-                        cause: "the command may be only partly done, because contact with the Server Pool Master was lost midway.")
+                        cause: "contact with the Server Pool Master was lost midway, so the command may be only partly done.")
                 }
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
                 throw error

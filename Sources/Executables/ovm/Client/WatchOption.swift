@@ -6,8 +6,8 @@ struct WatchOption: ParsableArguments {
     @Option(
         name: .long, defaultAsFlag: WatchRhythm.changes, parsing: .next,
         help: ArgumentHelp(
-            "Repeat the output at each change of the pool, until Ctrl-C.",
-            discussion: "`--watch 5` repeats it every 5 seconds.", valueName: "seconds"),
+            "Refresh the output whenever the pool changes, until Ctrl-C.",
+            discussion: "`--watch 5` refreshes every 5 seconds instead.", valueName: "seconds"),
         transform: WatchRhythm.init(text:))
     var watch: WatchRhythm?
 }
@@ -20,7 +20,8 @@ enum WatchRhythm: Hashable, Sendable, CustomStringConvertible {
     init(text: String) throws {
         guard let count = QuantityText.seconds(text), (1...86_400).contains(count) else {
             throw ValidationError(
-                "'\(text)' is not an interval of 1 s to 1 day. Enter seconds, as in --watch 5, or put --watch at the end of the line.")
+                "'\(text)' is not an interval of 1 s to 1 day. Write --watch 5 for 5 seconds, or put --watch last to give no interval."
+            )
         }
         self = .seconds(count)
     }

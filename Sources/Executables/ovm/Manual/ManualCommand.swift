@@ -7,7 +7,7 @@ struct ManualCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "manual", abstract: "Print the manual page.",
         discussion: """
-            The page has the format of man(7).
+            The output is in man(7) format.
 
               ovm manual | man -l -
               ovm manual > /usr/local/share/man/man8/ovm.8

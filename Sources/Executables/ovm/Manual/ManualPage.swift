@@ -36,10 +36,10 @@ package enum ManualPage {
         .SH ENVIRONMENT
         .TP
         .B OVM_POOL
-        The pool file, unless \\-\\-pool names one.
+        The path of the pool file. The option \\-\\-pool overrides it.
         .TP
         .B NO_COLOR
-        If it is not empty, statuses have no colours by default.
+        Any non-empty value turns off coloured statuses by default.
         .SH FILES
         .TP
         .I ~/.config/ovm/pool.json
@@ -49,7 +49,7 @@ package enum ManualPage {
         The agent's data and the server's pool file. Never restore an older copy.
         .TP
         .I /var/lib/ovm.runs
-        The run counter, which detects an older copy of the agent's data.
+        Counts the agent's starts, so that the agent can detect data restored from an older copy.
 
         """
 

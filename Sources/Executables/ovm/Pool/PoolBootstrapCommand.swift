@@ -15,23 +15,23 @@ struct ServerOptions: ParsableArguments {
     @Option(help: "This server's name in the pool (default: the host name).")
     var serverName: String?
 
-    @Option(help: "The HOST:PORT for connections from other agents (default: the host name, port 8899).")
+    @Option(help: "The HOST:PORT at which other servers reach this server (default: the host name, port 8899).")
     var address: String?
 
-    @Option(help: "The HOST:PORT for connections from clients (default: the host name, port 4443).")
+    @Option(help: "The HOST:PORT at which clients reach this server (default: the host name, port 4443).")
     var query: String?
 
     @Option(help: "The data directory.", completion: .directory)
     var data = DataDirectory.standardPath
 
-    @Option(help: "The hypervisor: xen or simulated (default: xen, which must be running).")
+    @Option(help: "The hypervisor: xen or simulated (default: xen). For xen, this server must be running Xen.")
     var hypervisor: HypervisorKind?
 
     @Option(
         name: .customLong("storage-root"),
         help: ArgumentHelp(
             "A storage root: a folder with disks for virtual machines. Repeatable (default: /OVS, /dev and /srv).",
-            discussion: "This server opens a disk only if it is in a storage root or in a repository of the pool.",
+            discussion: "Virtual machines on this server can use only disks in a storage root or in a repository.",
             valueName: "folder"),
         completion: .directory)
     var storageRoots: [String] = []
@@ -69,10 +69,12 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
         commandName: "bootstrap",
         abstract: "Create a pool with this server as its first member.",
         discussion: """
-            The command creates the certificate authority of the pool, a certificate for this server, the database and the account of the \
-            first administrator. Then it starts the agent. It also switches off the service xendomains, which would start virtual machines \
-            at boot without the pool.
-            If this server is not ready for the pool, the command reports the reason and changes nothing.
+            The command creates the pool's database, its certificate authority, a certificate for this server and the first administrator \
+            account. Then it starts the agent.
+
+            The command also disables the xendomains service. That service would start virtual machines at boot, outside the pool's control.
+
+            If this server does not meet the requirements, the command reports the problem and changes nothing.
 
               ovm pool bootstrap --name hospital --address ovs1:8899 --query ovs1:4443
             """)

@@ -11,9 +11,11 @@ struct PoolDemoCommand: AsyncParsableCommand {
         commandName: "demo",
         abstract: "Run a demonstration pool on this computer.",
         discussion: """
-            The agents and the disks are real, but Xen is simulated. The demonstration creates a pool, adds servers and a repository for \
-            disks, starts virtual machines, kills the master and starts it again. Then the pool keeps running until Ctrl-C. Each server \
-            has its own data directory, certificates and ports on 127.0.0.1.
+            The agents and the disks are real, but Xen is simulated. Each server has its own data directory, certificates and ports on \
+            127.0.0.1.
+
+            The demonstration creates a pool with several servers and a repository for disks, and starts some virtual machines. To show a \
+            failover, it then kills the master and restarts it. The pool keeps running until you press Ctrl-C.
 
               ovm pool demo --servers 5 --detach
               ovm pool demo --stop
@@ -25,10 +27,10 @@ struct PoolDemoCommand: AsyncParsableCommand {
     @Option(help: "The folder for the servers' data; its old content is deleted (default: ~/.cache/ovm-demo).", completion: .directory)
     var dir: String?
 
-    @Flag(help: "End after the demonstration. Exit status 0: every step succeeded.")
+    @Flag(help: "Exit after the demonstration, with status 0 if every step succeeded.")
     var once = false
 
-    @Flag(help: "Leave the pool running after the demonstration. Its pool file is DIR/pool.json.")
+    @Flag(help: "Leave the pool running in the background. Its pool file is pool.json in the --dir folder.")
     var detach = false
 
     @Flag(help: "Stop the pool that --detach has left running.")

@@ -10,19 +10,22 @@ struct PoolJoinCommand: AsyncParsableCommand {
         commandName: "join",
         abstract: "Add this server to a pool.",
         discussion: """
-            First run `ovm pool token create` on a server of the pool. It prints a token for one new server. `ovm pool join` asks for this \
-            token, or reads it from a pipe. If the join is refused, nothing is changed. After an interruption, repeat the command with the \
-            same token.
-            If the CPU of this server differs from those of other servers, virtual machines may be unable to migrate live between them. \
-            The command warns you if the CPUs differ.
-            The command also switches off the service xendomains, which would start virtual machines at boot without the pool.
+            First run `ovm pool token create` on a server of the pool. Then run `ovm pool join` on the new server, and enter the token at \
+            the prompt or through a pipe.
+
+            If the pool refuses the server, nothing is changed. If the command is interrupted, run it again with the same token.
+
+            The command warns you if this server's CPU differs from the CPUs of the other servers. Live migration between different CPUs \
+            may not be possible.
+
+            The command also disables the xendomains service. That service would start virtual machines at boot, outside the pool's control.
 
               ovm pool join
               ovm pool join --token-file /root/token --address ovs2:8899 --query ovs2:4443
               ssh ovs1 ovm pool token create | ovm pool join
             """)
 
-    @Argument(help: "The token (default: the command asks for it). Other users of this server can see a token on the command line.")
+    @Argument(help: "The join token (default: prompt for it). Other users of this server can see this option's value.")
     var token: String?
 
     @Option(help: ArgumentHelp("A file with the token; - for standard input.", valueName: "file"), completion: .file())

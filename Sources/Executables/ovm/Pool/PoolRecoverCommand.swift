@@ -12,17 +12,24 @@ struct PoolRecoverCommand: AsyncParsableCommand {
         commandName: "recover",
         abstract: "Recover a pool that has lost its majority, using only this server.",
         discussion: """
-            Use this command only if a majority of the voting servers (those that elect the master) will never return. You lose any \
-            changes that were stored only on those servers.
+            Use this command only if a majority of the voting servers is permanently lost. Voting servers are the servers that elect the \
+            master. Any changes that were stored only on the lost servers are gone.
+
             1. Stop the agent on each surviving server.
-            2. Run this command on each surviving server, and press Enter at the prompt to cancel. Note the two numbers that show where \
-            the server's log ends: term and index.
-            3. Choose the server with the highest term. If the terms are equal, choose the highest index.
-            4. Switch all other servers off. Otherwise a virtual machine can run twice, which destroys its disks.
+
+            2. Find out which surviving server has the newest data. Run this command on each server, and note the two numbers that it \
+            prints: term and index. Press Enter at the prompt to cancel.
+
+            3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
+
+            4. Switch all other servers off. Otherwise a virtual machine could run on two servers at once, which corrupts its disks.
+
             5. Run the command on the chosen server, and enter the name of the pool. If another voting server still answers, the command \
             changes nothing.
-            Afterwards, run `ovm server declare-dead` and `ovm server remove` for each of the other servers. To use such a server again, \
-            boot it, move its folder /var/lib/ovm away, and run `ovm pool join` there.
+
+            6. Run `ovm server declare-dead` and `ovm server remove` for each of the other servers.
+
+            To add a removed server again, boot it and rename its folder /var/lib/ovm. Then run `ovm pool join` on that server.
 
               systemctl disable --now ovm-agent
               ovm pool recover --reason "fire in room 2"

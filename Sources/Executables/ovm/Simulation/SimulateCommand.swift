@@ -6,13 +6,15 @@ import SimulationKit
 struct SimulateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate",
-        abstract: "Test simulated pools under faults.",
+        abstract: "Test the agent by injecting faults into simulated pools.",
         discussion: """
-            The simulation runs the real agent code with simulated servers, disks and clocks. It checks what the pool guarantees, for \
-            example that no virtual machine runs twice.
+            The simulation runs the real agent code with simulated servers, disks and clocks. It checks the pool's guarantees, for example \
+            that no virtual machine runs on two servers at once.
+
             The simulated faults include lost and late messages, crashes, power failures, network partitions, hypervisor errors, wrong \
-            clocks and disk failures. Some virtual machines are also started without the pool. Simulated clients create, clone, resize and \
-            delete disks on shared storage.
+            clocks and disk failures. The simulation also starts some virtual machines outside the pool's control. Simulated clients \
+            create, clone, resize and delete disks on shared storage.
+
             Each seed gives one reproducible run. If a guarantee is broken, the command stops with exit status 1, and prints the command \
             that repeats the run.
 
@@ -22,13 +24,13 @@ struct SimulateCommand: AsyncParsableCommand {
     @Option(help: "The seed of a single run.")
     var seed: UInt64?
 
-    @Option(help: "The seeds of several runs: A..B.")
+    @Option(help: "A range of seeds, such as 1..1000. Each seed is one run.")
     var seeds: String?
 
     @Option(help: "The number of servers, 1 to 7.")
     var servers = 3
 
-    @Option(help: "The simulated time with load and faults, 1 to 3600 seconds.")
+    @Option(help: "How long to apply load and faults, in simulated seconds (1 to 3600).")
     var seconds = 20
 
     @Flag(help: "Print one line per seed.")

@@ -9,9 +9,12 @@ struct SimulatedHostCommand: AsyncParsableCommand {
         commandName: "simulated-host",
         abstract: "Run a simulated Xen host.",
         discussion: """
-            This process replaces Xen for an agent that was set up with --hypervisor simulated. The agent and this process must use the \
-            same data directory. Stopping this process is like a power failure: all virtual machines stop, and the next start counts as a \
-            new boot. The file simulated.json in the data directory sets the capacity of the host.
+            This process takes the place of Xen for an agent that was set up with --hypervisor simulated. The agent and this process must \
+            use the same data directory.
+
+            Stopping this process is like a power failure: all virtual machines stop, and the next start counts as a new boot.
+
+            To set the host's capacity, edit simulated.json in the data directory.
 
               ovm simulated-host --data /var/lib/ovm
             """)

@@ -17,8 +17,8 @@ extension PoolClient {
         guard let own = try await accounts().accounts.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
-                    This pool file uses the server's certificate, which belongs to no account. Add the name of an account to the \
-                    command. `ovm account ls` lists the accounts.
+                    This command needs an account name, because you are connected with the server's certificate and not with an account. \
+                    Add the name to the command. `ovm account ls` lists the accounts.
                     """)
         }
         return own

@@ -23,7 +23,7 @@ extension PoolClient {
             if let session = result?.session { return session }
             if result?.isTooFast ?? false { pause += Self.slowerSeconds }
         }
-        throw .taskFailed(cause: "Nobody confirmed the login in time. Run the command again.")
+        throw .taskFailed(cause: "The login was not confirmed in the browser in time. Run the command again.")
     }
 
     /// Returns nil if the provider does not answer at the moment.

@@ -46,7 +46,7 @@ actor EventReader {
         do {
             document = try APIJSON.decode(EventDocument.self, from: Data(event.data.utf8))
         } catch {
-            throw .badAnswer(cause: "An event of the pool cannot be read.")
+            throw .badAnswer(cause: "The pool sent an event that cannot be read.")
         }
         if let number = event.id.flatMap(UInt64.init) { since = number }
         if let last, (document.index, document.ordinal) <= (last.index, last.ordinal) { return nil }

@@ -32,7 +32,7 @@ package enum FirstContact {
     private static func wrongPort(_ address: NetworkAddress) -> ClientError {
         let port = NetworkAddress.standardQueryPort
         return .taskFailed(
-            cause: "\(address) is not the query port of a pool's server. Use the right port, which is \(port) by default.")
+            cause: "\(address) does not answer like the API of an ovm server. Check the port (the default is \(port)).")
     }
 
     private static func identity(
@@ -58,7 +58,9 @@ package enum FirstContact {
             identity.fail(error)
             let cause = ConnectionFailureText.text(of: error)
             throw .taskFailed(
-                cause: "\(address) cannot be reached: \(cause). Check the address and the port, and that the agent runs on that server.")
+                cause:
+                    "\(address) cannot be reached: \(cause). Check the address and the port, and that the server's agent is running."
+            )
         }
         defer { channel.close(promise: nil) }
         do { return try await identity.futureResult.get() } catch { throw wrongPort(address) }

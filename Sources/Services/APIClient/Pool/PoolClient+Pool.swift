@@ -44,8 +44,8 @@ extension PoolClient {
         guard !authority.isBeingReplaced else {
             throw .taskFailed(
                 cause: """
-                    The pool has not replaced its certificate authority within 30 s, but is still trying. Check with `ovm server ls` \
-                    that a majority of the servers is reachable, then run `ovm pool authority show`.
+                    The pool is still replacing its certificate authority after 30 s. Run `ovm server ls` to check that a majority of the \
+                    servers is reachable. To see whether the replacement has finished, run `ovm pool authority show`.
                     """)
         }
         return authority

@@ -143,7 +143,7 @@ package struct PoolFile: Codable, Hashable, Sendable {
     var mistake: String? {
         if !CertificateIdentity.isPool(pool) { return "the value of `pool` is not a UUID in lower case" }
         if !(1...Self.serverLimit).contains(servers.count) {
-            return "it has \(servers.count) servers, not 1 to \(Self.serverLimit)"
+            return "it lists \(servers.count) servers, but must list 1 to \(Self.serverLimit)"
         }
         guard [token, nextToken, session].compactMap({ $0 }).allSatisfy(Self.isToken) else {
             return "a token in the file is empty, too long or has invalid characters"

@@ -27,8 +27,8 @@ package enum PoolFileError: Error, Hashable, Sendable {
             """
         case .unsafe(let path, let reason):
             """
-            The pool file \(path) holds a secret and \(reason). Correct this with `chown` and `chmod 600`. If others may have read the \
-            file, run `ovm account rotate-token`.
+            The pool file \(path) holds a secret and \(reason). Make the file private with `chown` and `chmod 600`. If someone else may \
+            have read the file, replace your token with `ovm account rotate-token`.
             """
         case .unreadable(let path, let cause):
             """
@@ -38,9 +38,9 @@ package enum PoolFileError: Error, Hashable, Sendable {
         case .unwritable(let path, let cause):
             "The pool file \(path) cannot be written: \(cause). Run this command as a user who can write it, or choose another file."
         case .exists(let path):
-            "\(path) exists already. Choose another file name, or delete this file first."
+            "\(path) already exists. Choose another file name, or delete this file first."
         case .loggedOut(let path):
-            "You are not logged in (\(path)). Run `ovm login`, or choose another pool file with --pool FILE."
+            "You are not logged in (pool file \(path)). Run `ovm login`, or choose another pool file with --pool FILE."
         case .otherPool(let path):
             "The pool file \(path) belongs to another pool. Choose another file name with --pool FILE."
         case .malformed(let path, let cause):

@@ -10,8 +10,8 @@ package enum DeclarationText {
         let name = TextTable.printable(server.name)
         if server.session == nil {
             return """
-                Server \(name) was never active in the pool, so it has no virtual machines and need not be declared dead. If the server \
-                does not come back, run `ovm server remove \(name)`.
+                Server \(name) does not need to be declared dead: it was never active in the pool and has no virtual machines. To remove \
+                the server, run `ovm server remove \(name)`.
                 """
         }
         guard server.isReachable else { return nil }
@@ -37,18 +37,18 @@ package enum DeclarationText {
         } else {
             lines.append("After the declaration, these virtual machines can start on other servers: \(machines(of: server)).")
             lines.append("The pool starts the ones that were running.")
-            lines.append("If server \(name) is still on, they can run twice, which destroys their disks.")
+            lines.append("If server \(name) is still on, a virtual machine could run on two servers at once and corrupt its disks.")
         }
         return lines.joined(separator: "\n") + "\n"
     }
 
     /// The question on a terminal. The answer is the server's name.
-    package static let question = "If you have seen that the server is off, type its name: "
+    package static let question = "If you have verified that the server is off, type its name: "
 
     /// The advice after the operator has not confirmed the declaration, or if there is no terminal to ask on.
     package static func unconfirmed(_ server: ServerDocument) -> String {
         let name = TextTable.printable(server.name)
-        return "Nothing was changed. If you have seen that server \(name) is off, confirm with --yes \(name)."
+        return "Nothing was changed. If you have verified that server \(name) is off, confirm with --yes \(name)."
     }
 
     /// The result.

@@ -74,7 +74,7 @@ package enum ServerText {
         let name = TextTable.printable(server.name)
         guard server.inMaintenance else { return TextBlocks(["\(name) is no longer in maintenance.\n"]) }
         let machines = server.machines ?? []
-        guard !machines.isEmpty else { return TextBlocks(["\(name) is in maintenance. No virtual machine is left there.\n"]) }
+        guard !machines.isEmpty else { return TextBlocks(["\(name) is in maintenance. No virtual machine is left on the server.\n"]) }
         let stuck = machines.count { $0.obstacle != nil }
         var table = TextTable([.init("STILL THERE"), .init("STATUS", isStatus: true), .init("ELSEWHERE")])
         if let cure = server.obstacle {

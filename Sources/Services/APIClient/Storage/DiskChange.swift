@@ -52,7 +52,7 @@ extension PoolClient {
         if found == nil, DeviceNames.volume(in: disk) != nil, let volume = try await visibleVolume(disk) {
             found = disks.first { $0.path == volume.path }
             guard found != nil else {
-                throw .badRequest(cause: "\(machine) does not have the disk \(disk). `ovm vm show \(machine)` lists its disks.")
+                throw .badRequest(cause: "Disk \(disk) is not attached to \(machine). `ovm vm show \(machine)` lists the attached disks.")
             }
             name = disk
         }

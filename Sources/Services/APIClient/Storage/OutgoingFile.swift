@@ -32,7 +32,7 @@ package actor OutgoingFile {
         }
         var isFolder: ObjCBool = false
         guard length > 0, !FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) || !isFolder.boolValue else {
-            throw .badRequest(cause: "\(path) is empty or a folder. Choose another file.")
+            throw .badRequest(cause: "\(path) is an empty file or a folder. Choose another file.")
         }
     }
 
@@ -93,7 +93,8 @@ package actor OutgoingFile {
             throw .badRequest(cause: "\(path) cannot be read: \(Self.reason(of: error)) Check the disk, then repeat the command.")
         }
         guard piece.count == count else {
-            throw .badRequest(cause: "\(path) became shorter while it was sent. Wait until it is complete, then repeat the command.")
+            throw .badRequest(
+                cause: "\(path) shrank during the upload. Wait until no program is writing to the file, then repeat the command.")
         }
         return piece
     }

@@ -5,12 +5,13 @@ package enum PublicKeys {
     /// - Throws: `.badRequest` if the text has something else. A private key must not reach the pool, whose log stores these settings.
     package static func read(_ text: String, file: String) throws(ClientError) -> [String] {
         guard !text.contains("PRIVATE KEY") else {
-            throw .badRequest(cause: "\(file) is a private key, which must stay with you. Use the public key: its file ends in .pub.")
+            throw .badRequest(
+                cause: "\(file) is a private key, which you must not share. Use the public key file, whose name ends in .pub.")
         }
         let lines = text.split(whereSeparator: \.isNewline).map { $0.trimmingPrefix { $0 == " " } }
         let keys = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map(String.init)
         guard !keys.isEmpty, keys.allSatisfy(isKey) else {
-            throw .badRequest(cause: "\(file) has no public SSH key. Choose a file such as ~/.ssh/id_ed25519.pub.")
+            throw .badRequest(cause: "\(file) does not contain a public SSH key. Choose a file such as ~/.ssh/id_ed25519.pub.")
         }
         return keys
     }

@@ -79,8 +79,8 @@ package struct VolumeUpload: Sendable {
         guard begun.length == file.length else {
             throw ClientError.badRequest(
                 cause: """
-                    The pool expects a file of \(begun.length) bytes for \(volume), but this file has \(file.length) bytes. Continue with \
-                    the same file as before, or upload this file under another name.
+                    The unfinished upload of \(volume) began with a file of \(begun.length) bytes, but this file has \(file.length) bytes. \
+                    Continue with the original file, or upload this file under another name.
                     """)
         }
         if !isSent || begun.offset < begun.length { try await send(from: begun.offset, to: address, report) }

@@ -37,7 +37,7 @@ actor PasswordDesk {
             let record = PasswordRecord(salt: salt, hash: hash, cost: .standard)
         else {
             throw APIRefusal(
-                .internalError, cause: "This server has too little free memory to hash a password.", cure: "Use another server.")
+                .internalError, cause: "This server does not have enough free memory to hash a password.", cure: "Use another server.")
         }
         return record
     }
@@ -56,7 +56,7 @@ actor PasswordDesk {
             count += 1
             return true
         }
-        guard isAdmitted else { throw PoolAPI.tooMany("Too many passwords are being checked.", wait: .seconds(2)) }
+        guard isAdmitted else { throw PoolAPI.tooMany("This server is busy checking other passwords.", wait: .seconds(2)) }
         defer { waiting.withLockedValue { $0 -= 1 } }
         return await compute(Self.bytes(of: password), salt, cost)
     }

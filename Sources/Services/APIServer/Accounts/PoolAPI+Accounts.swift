@@ -124,7 +124,7 @@ extension PoolAPI {
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
             throw APIRefusal(
-                .badRequest, cause: "\(subject) cannot be valid for \(seconds) s.",
+                .badRequest, cause: "\(subject) cannot have a lifetime of \(seconds) seconds.",
                 cure: "Choose \(bounds.lowerBound / 1_000) to \(bounds.upperBound / 1_000) seconds.")
         }
         return milliseconds

@@ -116,7 +116,7 @@ extension PoolAPI {
         // Other names cannot exist, and could be long.
         let name = NameRule.accepts(name, longest: 64) ? name : ""
         if let wait = logins.begin(name, from: address, at: clock.now().monotonic) {
-            throw Self.tooMany("Too many wrong passwords were sent for this account or from \(address).", wait: wait)
+            throw Self.tooMany("There were too many failed logins for this account or from address \(address).", wait: wait)
         }
         do throws(APIRefusal) {
             let value = try await check()
@@ -142,7 +142,7 @@ extension PoolAPI {
         .forbidden, cause: "Your current password is wrong.",
         cure: "Try again, or ask an administrator for a new password: `ovm account password NAME`.")
     static let noSession = APIRefusal(
-        .conflict, cause: "There is no login session to end: you are using an account token or a certificate.",
+        .conflict, cause: "You cannot log out, because you are using an account token or a certificate instead of a login session.",
         cure: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
 
     static func locked(_ name: String) -> APIRefusal {

@@ -68,13 +68,13 @@ extension PoolAPI {
     /// - Parameter occupants: the things that need these seats, such as "open event streams".
     func keepSeat(
         among seats: EventStreamSeats, for caller: Caller, _ occupants: String,
-        cure: String = "Close one, use another server, or try again later."
+        cure: String = "Close one of them, use another server, or try again later."
     ) async throws(APIRefusal) -> EventStreamSeats.Ticket {
         let cause: String
         switch await seats.keep(for: caller.payer, at: clock.now().monotonic) {
         case .kept(let ticket): return ticket
-        case .tooManyOfYours: cause = "You have \(seats.mostOfPrincipal) \(occupants) on this server, which is the limit."
-        case .full: cause = "This server has \(seats.most) \(occupants), which is the limit."
+        case .tooManyOfYours: cause = "You have reached your limit of \(seats.mostOfPrincipal) \(occupants) on this server."
+        case .full: cause = "This server has reached its limit of \(seats.most) \(occupants)."
         }
         var refusal = APIRefusal(.tooMany, cause: cause, cure: cure)
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds

@@ -20,12 +20,12 @@ extension PoolAPI {
         }
         guard request.query["limit"] == nil, request.query["last"] == nil else {
             throw APIRefusal(
-                .badRequest, cause: "An event stream does not support `limit` and `last`.",
+                .badRequest, cause: "An event stream does not support the parameters `limit` and `last`.",
                 cure: "Omit them, or request a list with Accept: application/json.")
         }
         guard filter.to == nil else {
             throw APIRefusal(
-                .badRequest, cause: "An event stream does not support `to`.",
+                .badRequest, cause: "An event stream does not support the parameter `to`.",
                 cure: "Omit it, or request a list with Accept: application/json.")
         }
         let consistency = try Self.consistency(of: request)

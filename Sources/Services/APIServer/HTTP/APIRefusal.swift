@@ -33,11 +33,11 @@ package struct APIRefusal: Error, Hashable, Sendable {
     }
 
     static let pathTooLong = APIRefusal(
-        .tooLarge, cause: "The request's path has more than \(APILimits.pathBytes) bytes.", cure: "Shorten the path.")
+        .tooLarge, cause: "The request's path is longer than \(APILimits.pathBytes) bytes.", cure: "Shorten the path.")
 
     /// The refusal for a body of more than `limit` bytes.
     static func bodyTooLarge(_ limit: Int) -> APIRefusal {
-        APIRefusal(.tooLarge, cause: "The request's body has more than \(limit) bytes.", cure: "Send less data.")
+        APIRefusal(.tooLarge, cause: "The request's body is larger than \(limit) bytes.", cure: "Send less data.")
     }
 
     static let bodyTooSlow = APIRefusal(

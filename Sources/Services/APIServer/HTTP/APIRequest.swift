@@ -158,7 +158,7 @@ package struct APIRequest: Sendable {
         let reason = headers[Self.reasonHeader] ?? ""
         guard reason.utf8.count <= APILimits.reasonBytes else {
             throw APIRefusal(
-                .tooLarge, cause: "The reason has more than \(APILimits.reasonBytes) bytes.",
+                .tooLarge, cause: "The reason is longer than \(APILimits.reasonBytes) bytes.",
                 cure: "Shorten the reason (`--reason`, or the header \(APIHeader.reason)).")
         }
         return reason

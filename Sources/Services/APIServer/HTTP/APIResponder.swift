@@ -156,7 +156,7 @@ private enum BodyReading {
         }
     }
 
-    static let incomplete = APIRefusal(.badRequest, cause: "The request's body is incomplete.", cure: "Send it again.")
+    static let incomplete = APIRefusal(.badRequest, cause: "The request's body is incomplete.", cure: "Send the request again.")
 
     private static func read(_ body: RequestBody, atMost limit: Int) async throws -> [UInt8] {
         var bytes: [UInt8] = []

@@ -48,14 +48,14 @@ extension PoolState {
             guard number > 0, let server = servers[ServerID(number)], !server.isRemoved, server.key == key else {
                 throw APIRefusal(
                     .unauthenticated,
-                    cause: "The certificate is for server \(number), but this pool has no server with this number and key.",
-                    cure: "Join the server again, or log in with an account: `ovm login`.")
+                    cause: "The client certificate (server \(number)) does not match any server of this pool.",
+                    cure: "Join that server to the pool again, or log in with an account: `ovm login`.")
             }
             return .server(server.id)
         case .certificate(.operator(_, let name), let key):
             guard let known = account(withCertificateKey: key) else {
                 throw APIRefusal(
-                    .unauthenticated, cause: "The certificate is for operator \(name), but no account of this pool has its key.",
+                    .unauthenticated, cause: "The client certificate (operator \(name)) does not match any account of this pool.",
                     cure: "Log in again with `ovm login`.")
             }
             return try caller(known, nil, at: now)

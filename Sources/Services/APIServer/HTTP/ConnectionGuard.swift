@@ -169,14 +169,14 @@ final class ConnectionGuard: ChannelDuplexHandler {
 
     private static func badHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
         let refusal = APIRefusal(
-            .badRequest, cause: "The request is not valid HTTP/1.1, or its head has more than \(APILimits.headerBytes) bytes.",
+            .badRequest, cause: "The request is not valid HTTP/1.1, or its headers are larger than \(APILimits.headerBytes) bytes.",
             cure: "Send a valid request with fewer header fields.")
         return text(of: refusal, "400 Bad Request", allocator)
     }
 
     private static func slowHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
         let refusal = APIRefusal(
-            .tooSlow, cause: "The request's head did not arrive within \(APILimits.headPatience).",
+            .tooSlow, cause: "The request's headers did not arrive within \(APILimits.headPatience).",
             cure: "Check the network connection, then try again.")
         return text(of: refusal, "408 Request Timeout", allocator)
     }

@@ -17,7 +17,8 @@ struct DocumentFields: Hashable, Sendable {
         } catch {
             // Our own documents can always be encoded.
             throw APIRefusal(
-                .internalError, cause: "An object's fields cannot be read.", cure: "Report this error, and attach the agent's log.")
+                .internalError, cause: "Internal error: the server cannot read the fields of an object.",
+                cure: "Report this error, and attach the agent's log.")
         }
     }
 

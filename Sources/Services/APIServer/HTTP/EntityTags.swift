@@ -136,7 +136,8 @@ extension PoolAPI {
         let versions = known.compactMap { EntityTags.version(in: $0) }
         guard let first = versions.first else {
             throw APIRefusal(
-                .preconditionFailed, cause: "If-Match has no valid version.", cure: "Read the object again, and send its ETag.")
+                .preconditionFailed, cause: "The If-Match header does not contain a valid ETag.",
+                cure: "Read the object again, and send its ETag.")
         }
         guard versions.count > 1 else { return first }
         let present = try await look(request, .linearizable) { state, _ throws(APIRefusal) in state.version(of: subject) }.document

@@ -46,9 +46,9 @@ enum RequestDocumentReading {
     private static func cause(of error: any Error) -> String {
         switch error {
         case DecodingError.keyNotFound(let key, let context):
-            "The request's body has no \(APIRefusal.shown(path(context.codingPath + [key])))."
+            "The request's body is missing the key \(APIRefusal.shown(path(context.codingPath + [key])))."
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context):
-            "The request's body has a wrong type at \(APIRefusal.shown(path(context.codingPath)))."
+            "The request's body has a value of the wrong type at \(APIRefusal.shown(path(context.codingPath)))."
         case DecodingError.dataCorrupted(let context) where !context.codingPath.isEmpty:
             "The request's body has an invalid value at \(APIRefusal.shown(path(context.codingPath)))."
         default: "The request's body is not JSON."

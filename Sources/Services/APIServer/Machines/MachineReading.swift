@@ -33,7 +33,7 @@ struct MachineReading: Hashable, Sendable {
     static func parse(_ text: String) throws(APIRefusal) -> DomainConfiguration {
         guard text.utf8.count <= APILimits.configurationBytes else {
             throw APIRefusal(
-                .tooLarge, cause: "The configuration has \(text.utf8.count) bytes, and the limit is \(APILimits.configurationBytes).",
+                .tooLarge, cause: "The configuration is too large: \(text.utf8.count) bytes, limit \(APILimits.configurationBytes).",
                 cure: "Send the vm.cfg of one virtual machine.")
         }
         do {
@@ -59,7 +59,8 @@ struct MachineReading: Hashable, Sendable {
         if let wanted { return try name(wanted) }
         guard let name = VirtualMachineName(configured) else {
             throw APIRefusal(
-                .badConfiguration, cause: "The configuration's name \(APIRefusal.shown(configured)) is not valid for a virtual machine.",
+                .badConfiguration,
+                cause: "The name \(APIRefusal.shown(configured)) in the configuration is not a valid virtual machine name.",
                 cure: "Write \(expectedName). Or choose the name in the command: `ovm vm create NAME -f FILE`.")
         }
         return name

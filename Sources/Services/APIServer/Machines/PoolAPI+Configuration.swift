@@ -59,7 +59,7 @@ extension PoolAPI {
     static func checkDescription(_ text: String) throws(APIRefusal) {
         guard text.utf8.count <= descriptionBytes else {
             throw APIRefusal(
-                .tooLarge, cause: "The description has \(text.utf8.count) bytes, and the limit is \(descriptionBytes).",
+                .tooLarge, cause: "The description is too long: \(text.utf8.count) bytes, limit \(descriptionBytes).",
                 cure: "Shorten the description.")
         }
         guard !text.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
@@ -107,8 +107,9 @@ extension PoolAPI {
     ) throws(APIRefusal) {
         guard settings.name == former.name || settings.name == machine.name.text else {
             throw APIRefusal(
-                .badConfiguration, cause: "The vm.cfg cannot change the machine's name to \(APIRefusal.shown(settings.name)).",
-                cure: "Write name = \"\(former.name)\". To rename the machine, run `ovm vm rename \(machine.name) NAME`.")
+                .badConfiguration,
+                cause: "You cannot rename a virtual machine to \(APIRefusal.shown(settings.name)) by editing its vm.cfg.",
+                cure: "Keep name = \"\(former.name)\" in the vm.cfg. To rename the machine, run `ovm vm rename \(machine.name) NAME`.")
         }
         guard let uuid = settings.uuid, uuid != machine.uuid.description else { return }
         throw APIRefusal(
@@ -121,13 +122,13 @@ extension PoolAPI {
         let memory = wanted.memoryMiB ?? needs.memory.count
         if let maximum = wanted.maximumMemoryMiB, maximum < memory {
             throw APIRefusal(
-                .conflict, cause: "The maximum memory of \(maximum) MiB is less than the memory of \(memory) MiB.",
+                .conflict, cause: "The virtual machine's memory (\(memory) MiB) would exceed its maximum memory (\(maximum) MiB).",
                 cure: "Choose a higher maximum, or less memory.")
         }
         let processors = wanted.virtualCPUs ?? needs.virtualCPUs
         if let maximum = wanted.maximumVirtualCPUs, maximum < processors {
             throw APIRefusal(
-                .conflict, cause: "The maximum of \(maximum) virtual CPUs is less than the \(processors) virtual CPUs of the machine.",
+                .conflict, cause: "The virtual machine's number of virtual CPUs (\(processors)) would exceed its maximum (\(maximum)).",
                 cure: "Choose a higher maximum, or fewer virtual CPUs.")
         }
     }

@@ -59,7 +59,9 @@ extension PoolAPI {
     func beginTask(_ operation: MachineRequest, _ request: APIRequest, body: [UInt8] = []) async throws(APIRefusal) -> APIReply {
         let written = try await write(.machine(try Self.machine(request), operation), for: request, body: body)
         guard case .task(let id) = written.result else {
-            throw APIRefusal(.internalError, cause: "The pool returned no task.", cure: "Check the tasks with GET /v1/tasks.")
+            throw APIRefusal(
+                .internalError, cause: "Internal error: the pool did not return a task for this request.",
+                cure: "Check the tasks with GET /v1/tasks.")
         }
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in
             TaskBegunDocument(task: TaskDocument(try state.task(atPath: id.description), state))

@@ -33,7 +33,7 @@ extension PoolAPI {
             return MigrationCheckDocument(
                 machine: machine.name.text, from: state.name(of: placement.server), chosen: explanation.chosen, isLive: outlook.isLive,
                 obstacle: state.allowedOperations(of: machine).contains(.migrate)
-                    ? nil : "The virtual machine is \(machine.status.rawValue), and only a running one can migrate.",
+                    ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
                 servers: explanation.servers)
         }
     }

@@ -11,7 +11,7 @@ extension PoolView {
         }
         let addresses = machine.requirements.interfaces.compactMap(\.address).compactMap { address in
             sharer(ofAddress: address, with: machine).map { other in
-                "\(other.words) has the MAC address \(MACAddress(value: address).description) too. Choose another address."
+                "\(other.words) already uses the MAC address \(MACAddress(value: address).description). Choose another address."
             }
         }
         return Self.warnings(disks, at: "disk", configuration) + Self.warnings(addresses, at: "vif", configuration)
@@ -25,8 +25,8 @@ extension PoolView {
         guard let other = sharer(of: disk, with: machine) else { return [] }
         return [
             """
-            \(other.words) uses the disk \(disk.path) too. Only one of the two machines can run at a time. Choose another \
-            disk, or write w! in both vm.cfg files if the disk has a cluster file system.
+            \(other.words) already uses the disk \(disk.path), so only one of the two machines can run at a time. Choose another disk. If \
+            the disk has a cluster file system, you can share it: set its access mode to `w!` in both vm.cfg files.
             """
         ]
     }

@@ -14,11 +14,11 @@ extension PoolAPI {
     /// balancer sends no requests to any server while it waits.
     func readiness() async throws(APIRefusal) -> APIReply {
         let present = await pool.read(.stale, seenBy: .nothing) { state, _ in state.pool != nil }
-        guard case .value(let isFounded, let context) = present else { throw Self.notReady("its agent has ended") }
+        guard case .value(let isFounded, let context) = present else { throw Self.notReady("its agent has stopped") }
         // This check comes first. A load balancer must choose another server while this agent still answers.
         guard !context.isStopping else { throw Self.notReady("its agent is stopping") }
-        guard isFounded else { throw Self.notReady("it does not know the pool yet") }
-        guard context.mastership.master != nil else { throw Self.notReady("it knows no Server Pool Master") }
+        guard isFounded else { throw Self.notReady("it has not received the pool's state yet") }
+        guard context.mastership.master != nil else { throw Self.notReady("it knows of no Server Pool Master") }
         if let age = context.age, age <= APILimits.readyAge { return .text("ready\n") }
         if let cause = await causeOfStaleness() { throw Self.notReady(cause) }
         return .text("ready\n")
@@ -40,7 +40,7 @@ extension PoolAPI {
                 } catch {
                     return nil
                 }
-                return "it could not be brought up to date within \(patience)"
+                return "it could not catch up with the Server Pool Master within \(patience)"
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil

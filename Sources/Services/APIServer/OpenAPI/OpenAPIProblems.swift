@@ -36,7 +36,7 @@ enum OpenAPIProblems {
         case .wrongPool: .wrongPool(UniqueIdentifier(high: 1, low: 2), asked: "demo", UniqueIdentifier(high: 3, low: 4))
         case .noMaster:
             operation.identifier == "readiness"
-                ? PoolAPI.notReady("it knows no Server Pool Master") : PoolAPI.noMaster("no master was found within 5 s.")
+                ? PoolAPI.notReady("it knows of no Server Pool Master") : PoolAPI.noMaster("no master was found within 5 s.")
         case .outcomeUnknown: PoolAPI.outcomeUnknown("no answer came within 10 s.")
         case .upgradeRequired: WebSocketOpening.upgradeRequired(operation.path.replacing("{name}", with: "web01"))
         case .consoleUnreachable:
@@ -49,7 +49,10 @@ enum OpenAPIProblems {
         case .notReady where operation.path == "/v1/usage": PoolAPI.withoutUsage(of: "beta")
         case .notReady: PoolAPI.withoutServer("The task waits for a server that has the role `utility` and sees repository main.")
         case .storageUnavailable: APIRefusal(VolumeError(.full, "Repository main is full (/OVS). Delete volumes there, or add storage."))
-        case .internalError: APIRefusal(.internalError, cause: "The pool returned no task.", cure: "Check the tasks with GET /v1/tasks.")
+        case .internalError:
+            APIRefusal(
+                .internalError, cause: "Internal error: the pool did not return a task for this request.",
+                cure: "Check the tasks with GET /v1/tasks.")
         // No operation documents this problem, since a documented operation uses its own method.
         case .methodNotAllowed: RouteTable.wrongMethod("TRACE", operation.path, allowed: [operation.method])
         }
@@ -124,7 +127,7 @@ enum OpenAPIProblems {
 
     // MARK: Refusals of the state machine
 
-    private static let forbidden = PoolRefusal(.notAllowed, "operator vera may not do this. Use an account with a role that allows this.")
+    private static let forbidden = PoolRefusal(.notAllowed, "operator vera may not do this. Use an account that has the required role.")
     private static let preconditionFailed = PoolRefusal(
         .changedMeanwhile, "The object has version 117, but the request expects version 93. Read the object again, then repeat the change.")
     private static let keyReused = PoolRefusal(

@@ -62,7 +62,7 @@ struct JoinReading: Sendable {
         } catch {
             throw APIRefusal(
                 .badRequest, cause: "The joining server sent an invalid certificate signing request: \(error.message)",
-                cure: "Check that it has the same version of `ovm` as the pool. Then run `ovm pool join` again.")
+                cure: "Check that the joining server has the same version of `ovm` as the pool. Then run `ovm pool join` again.")
         }
     }
 

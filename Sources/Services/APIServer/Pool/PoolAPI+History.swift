@@ -15,7 +15,8 @@ extension PoolAPI {
         let asked = try Self.index("at", of: request)
         if let asked, let after = page.after, after.index != asked {
             throw APIRefusal(
-                .badRequest, cause: "The value of `after` belongs to index \(after.index), but `at` is \(asked).", cure: "Omit `at`.")
+                .badRequest, cause: "The parameter `after` continues a listing at index \(after.index), but `at` requests index \(asked).",
+                cure: "Omit `at`.")
         }
         var base: PoolView?
         if let index = try Self.index("base", of: request) {
@@ -59,7 +60,7 @@ extension PoolAPI {
 
     static func beyondLog(_ index: LogIndex, _ applied: LogIndex) -> APIRefusal {
         APIRefusal(
-            .notFound, cause: "The pool's log has not reached index \(index): it ends at \(applied).",
+            .notFound, cause: "Index \(index) does not exist yet. The pool's log ends at index \(applied).",
             cure: "Request index \(applied) or lower."
         )
     }
@@ -79,8 +80,8 @@ extension PoolAPI {
         switch refusal {
         case .notKept(let first):
             var gone = APIRefusal(
-                .gone, cause: "This server no longer has the pool's state at index \(index): its history begins at \(first).",
-                cure: "Request index \(first) or later, or try another server: its history may be longer.")
+                .gone, cause: "Index \(index) is too old. The history on this server begins at index \(first).",
+                cure: "Request index \(first) or later, or try another server, which may have a longer history.")
             gone.problem.firstIndex = first.number
             return gone
         case .busy:
@@ -91,7 +92,8 @@ extension PoolAPI {
             return busy
         case .tooLong(let entries, let most):
             return APIRefusal(
-                .tooLarge, cause: "The range has \(entries) log entries, and the limit is \(most).", cure: "Request a shorter range.")
+                .tooLarge, cause: "The requested range is too long: \(entries) log entries, limit \(most).",
+                cure: "Request a shorter range.")
         case .unreadable(let message):
             return APIRefusal(
                 .internalError, cause: "The pool's history cannot be read: \(message)", cure: "Use another server of the pool.")

@@ -27,7 +27,9 @@ extension PoolAPI {
         if isDryRun { return try await checkJoin(joiner) }
         let written = try await write(.join(joiner.command), principal: .joiner(joiner.command.token), for: request, body: body)
         guard case .server(let server) = written.result else {
-            throw APIRefusal(.internalError, cause: "The pool returned no server number.", cure: "Send the same request again.")
+            throw APIRefusal(
+                .internalError, cause: "Internal error: the pool did not assign a number to the joining server.",
+                cure: "Send the same request again.")
         }
         return try await welcome(server, joiner)
     }
@@ -40,7 +42,8 @@ extension PoolAPI {
             certificate = try authority.issueServerCertificate(id: server.number, for: joiner.signingRequest, names: [joiner.queryHost])
         } catch {
             throw APIRefusal(
-                .badRequest, cause: "The certificate cannot be issued: \(error.message)", cure: "Correct the cause, then join again.")
+                .badRequest, cause: "The pool cannot issue a certificate for the joining server: \(error.message)",
+                cure: "Fix this problem, then join again.")
         }
         let restarts = generation == .first ? nil : generation.number
         let read = try await look(.stale, seenBy: .nothing) { state, _ throws(APIRefusal) in
@@ -88,7 +91,9 @@ extension PoolAPI {
         guard joiner.isBoundToSecret else {
             throw APIRefusal(
                 .tokenRefused, cause: "The signing request does not match the join token's secret.",
-                cure: "Join again from the server itself. If this repeats, someone may be tampering with the request: create a new token.")
+                cure:
+                    "Run `ovm pool join` again. If the error repeats, create a new token: someone may be tampering with the request."
+            )
         }
     }
 
@@ -111,8 +116,8 @@ extension PoolAPI {
         let direction = difference > 0 ? "ahead of" : "behind"
         return APIRefusal(
             .clockDifference,
-            cause: "The joining server's clock is \(abs(difference)) ms \(direction) the pool's; the limit is \(clockLimit) ms.",
-            cure: "Set the clock, for example with chronyd, then join again.")
+            cause: "The joining server's clock is \(abs(difference)) ms \(direction) the pool's clock. The limit is \(clockLimit) ms.",
+            cure: "Synchronize the clock, for example with chronyd, then join again.")
     }
 
     private static func isDryRun(_ request: APIRequest) throws(APIRefusal) -> Bool {

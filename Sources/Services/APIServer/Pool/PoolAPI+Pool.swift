@@ -49,7 +49,7 @@ extension PoolAPI {
 extension PoolView {
     /// The pool; it exists in each member's state once the first entry is applied.
     func foundedPool() throws(APIRefusal) -> PoolSummary {
-        guard let pool else { throw PoolAPI.noMaster("this server does not know the pool yet") }
+        guard let pool else { throw PoolAPI.noMaster("this server has not received the pool's state yet") }
         return pool
     }
 }

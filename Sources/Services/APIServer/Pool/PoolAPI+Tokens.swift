@@ -61,8 +61,8 @@ extension PoolAPI {
 
     static var authorityIsReplaced: APIRefusal {
         APIRefusal(
-            .conflict, cause: "The pool's certificate authority is being replaced, and join tokens depend on it.",
-            cure: "Try again in a few minutes. Until then, `ovm pool authority show -o json` reports `isBeingReplaced: true`.")
+            .conflict, cause: "Join tokens cannot be created while the pool's certificate authority is being replaced.",
+            cure: "Try again in a few minutes, when `ovm pool authority show -o json` reports `isBeingReplaced: false`.")
     }
 
     func revokeToken(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
@@ -74,14 +74,14 @@ extension PoolAPI {
     private static func roles(_ words: [String]) throws(APIRefusal) -> ServerRoles {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
-            throw APIRefusal(.badRequest, cause: "The token has the same role twice.", cure: "Send vm, utility or both.")
+            throw APIRefusal(.badRequest, cause: "The request lists the same role twice.", cure: "Send vm, utility or both.")
         }
         for word in words {
             guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "vm, utility or both") }
             roles.insert(role)
         }
         guard !roles.isEmpty else {
-            throw APIRefusal(.badRequest, cause: "The token has no role.", cure: "Send vm, utility or both.")
+            throw APIRefusal(.badRequest, cause: "The request lists no role for the token.", cure: "Send vm, utility or both.")
         }
         return roles
     }
@@ -91,7 +91,7 @@ extension PoolAPI {
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
             throw APIRefusal(
-                .badRequest, cause: "A token cannot be valid for \(seconds) s.",
+                .badRequest, cause: "A token cannot have a lifetime of \(seconds) seconds.",
                 cure: "Choose \(bounds.lowerBound / 1_000) to \(bounds.upperBound / 1_000) seconds.")
         }
         return milliseconds
@@ -115,7 +115,7 @@ extension TokenCreatedDocument {
         }
         guard let text else {
             throw APIRefusal(
-                .internalError, cause: "No server of the pool has a valid query address, which a join token needs.",
+                .internalError, cause: "Cannot create a join token: no server of the pool has a valid API address.",
                 cure: "Correct `queryAddress` in agent.json on a server, then create another token.")
         }
         self.init(id: id.number, token: text.text, roles: stored.token.roles.words, expiresAt: APITime(stored.expiresAt))
@@ -123,8 +123,8 @@ extension TokenCreatedDocument {
 
     static func createdBefore(_ id: TokenID) -> APIRefusal {
         APIRefusal(
-            .conflict, cause: "Join token \(id) was created by an earlier attempt of this request, and its text is shown only once.",
-            cure: "Revoke it with DELETE /v1/tokens/\(id), then create another with a new \(APIHeader.idempotencyKey).")
+            .conflict, cause: "An earlier attempt of this request already created join token \(id). The token cannot be shown again.",
+            cure: "Revoke it with DELETE /v1/tokens/\(id), then repeat the request with a new \(APIHeader.idempotencyKey).")
     }
 }
 

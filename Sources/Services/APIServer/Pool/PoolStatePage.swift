@@ -167,7 +167,7 @@ private struct PoolStateParts {
         } catch {
             // This cannot happen, because our own documents can always be encoded.
             throw APIRefusal(
-                .internalError, cause: "A part of the pool's state could not be encoded.",
+                .internalError, cause: "Internal error: a part of the pool's state could not be encoded.",
                 cure: "Report this error, and attach the agent's log.")
         }
     }

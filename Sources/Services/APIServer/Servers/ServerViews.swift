@@ -45,7 +45,8 @@ extension PoolView {
         case .blocked: server.obstacle
         case .dead where server.mustJoinAgain:
             "Run `ovm server remove \(server.name)`. Then the server can join again with an empty data directory."
-        case .dead: "The server can return after a reboot. If it does not come back, run `ovm server remove \(server.name)`."
+        case .dead:
+            "To bring the server back into the pool, reboot it. If the server is gone for good, run `ovm server remove \(server.name)`."
         case .unreachable, .stopped: directory[server.id].cureOfSilence
         case .joining, .maintenance, .active: nil
         }

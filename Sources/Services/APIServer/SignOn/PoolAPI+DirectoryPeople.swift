@@ -13,8 +13,8 @@ extension PoolAPI {
     func beginSession(of person: DirectoryPerson, for request: APIRequest) async throws(APIRefusal) -> LoginDocument {
         guard person.role != .missing else {
             throw APIRefusal(
-                .forbidden, cause: "None of your groups at the identity provider has a role in this pool.",
-                cure: "Ask an administrator to add you to a group that has a role.")
+                .forbidden, cause: "None of your groups at the identity provider gives you access to this pool.",
+                cure: "Ask an administrator to add you to a group that has a role in this pool.")
         }
         // The account and its groups are compared with the directory, and not shown.
         let known = try await look(.linearizable, seenBy: .everything) { state, context throws(APIRefusal) in

@@ -55,12 +55,14 @@ extension PoolAPI {
             let cause = "The identity provider refused the login: \(APIRefusal.shown(error))."
             throw APIRefusal(SignOnFailure.refused(cause: cause))
         }
-        guard let code = request.query["code"], !code.isEmpty else { throw .badValue("code", "", expected: "the code of the provider") }
+        guard let code = request.query["code"], !code.isEmpty else {
+            throw .badValue("code", "", expected: "the authorization code from the identity provider")
+        }
         return try await asking { port throws(SignOnFailure) in
             // The answer can name its provider (RFC 9207). Another one could have sent the browser here to get the code.
             if let issuer = request.query["iss"] {
                 guard try await port.issuer() == issuer else {
-                    throw .refused(cause: "The identity provider that answered this login is not the `issuer` in sso.json.")
+                    throw .refused(cause: "The login response came from an identity provider other than the `issuer` in sso.json.")
                 }
             }
             return try await port.person(of: login, code: code)
@@ -130,7 +132,7 @@ extension APIRefusal {
         case .absent: self.init(.notFound, cause: failure.cause, cure: failure.cure)
         // The cause can name files of this server, and the caller is still unknown. The log has it.
         case .notConfigured:
-            self.init(.providerUnavailable, cause: "The settings for the identity provider have an error.", cure: failure.cure)
+            self.init(.providerUnavailable, cause: "This server's single sign-on settings (sso.json) are not valid.", cure: failure.cure)
         case .unavailable: self.init(.providerUnavailable, cause: failure.cause, cure: failure.cure)
         case .refused: self.init(.forbidden, cause: failure.cause, cure: failure.cure)
         case .tooMany:

@@ -52,8 +52,8 @@ struct AdoptionPlan: Sendable {
         }
         explain(found.problems)
         let advice = """
-            is a link, a device or a file with an invalid name. Rename the file. For a link, adopt the repository with the linked \
-            file.
+            cannot be adopted: it is a link, a device, or a file with an invalid name. If the name is invalid, rename the file. If it is a \
+            link, adopt the repository that contains the link's target.
             """
         for path in survey.unusable where OracleRepository.contains(path) { leaveOut(path, "\(path) \(advice)") }
         if survey.isCut {
@@ -68,7 +68,7 @@ struct AdoptionPlan: Sendable {
     private mutating func add(_ machine: OracleRepository.Machine, _ word: AdoptedKindWord, _ wish: Wish) {
         add(word, machine.folder, machine.name, machine.isPresent ? nil : wish)
         guard machine.isPublic, !machine.isPresent else { return }
-        let advice = "To share it here too, choose a group: `ovm vm set \(machine.name) --group GROUP`."
+        let advice = "To share the machine in this pool, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
         steps[steps.count - 1].document.notes.append("In Oracle VM, all users could use this machine. \(advice)")
     }
 

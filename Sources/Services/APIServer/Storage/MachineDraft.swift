@@ -44,7 +44,9 @@ struct MachineDraft: Sendable {
             guard !disk.isCDROM, !disk.access.isShared, let path = disk.hostPath else { continue }
             guard let original = state.volume(atPathOnServers: path) else {
                 throw APIRefusal(
-                    .conflict, cause: "The disk \(disk.virtualDevice) (\(APIRefusal.shown(path))) is not a volume of the pool.",
+                    .conflict,
+                    cause:
+                        "The disk \(disk.virtualDevice) (\(APIRefusal.shown(path))) cannot be copied, because the pool does not manage it.",
                     cure: "Import the file with `ovm disk import`, and attach the imported disk instead.")
             }
             guard original.kind == .disk || original.kind == .templateDisk else { continue }
@@ -75,8 +77,8 @@ struct MachineDraft: Sendable {
         if let shared = settings.disks.first(where: { $0.access.isShared }) {
             throw APIRefusal(
                 .conflict,
-                cause: "The disk \(shared.virtualDevice) is shared with other virtual machines, so a template cannot contain it.",
-                cure: "Detach it first: `ovm vm disk detach`.")
+                cause: "The disk \(shared.virtualDevice) is shared with other virtual machines, so it cannot be part of a template.",
+                cure: "Detach the disk first: `ovm vm disk detach`.")
         }
         for index in settings.disks.indices where settings.disks[index].isCDROM { settings.disks[index].target = "" }
     }
@@ -143,7 +145,7 @@ struct MachineDraft: Sendable {
     private static func wrongKind(_ volume: Volume, expected: String, list: String) -> APIRefusal {
         APIRefusal(
             .badRequest, cause: "Volume \(volume.name) cannot be used as a \(expected): its kind is `\(volume.kind.rawValue)`.",
-            cure: "Choose one from `\(list)`.")
+            cure: "Choose a \(expected) from `\(list)`.")
     }
 
     // MARK: New volumes
@@ -194,7 +196,7 @@ private struct VolumeNames: Sendable {
             if !taken.contains(name), !state.isTaken(name) { return name }
         }
         throw APIRefusal(
-            .conflict, cause: "The pool cannot name a new volume, because all names like \(beginning)-\(word)1 are taken.",
+            .conflict, cause: "No name is free for the new volume: \(beginning)-\(word)1, \(beginning)-\(word)2 and so on are all taken.",
             cure: "List the disks with `ovm disk ls`, and delete those that you no longer need.")
     }
 }

@@ -3,7 +3,7 @@ import PoolModel
 
 /// The storage of an agent that manages none.
 struct NoVolumes: VolumePort {
-    private static let message = "This server manages no storage. Use another server."
+    private static let message = "This server does not manage storage. Use another server."
 
     func sightings(of places: [RepositoryPlace]) async -> [RepositorySighting] { [] }
 

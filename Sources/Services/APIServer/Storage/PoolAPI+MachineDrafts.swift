@@ -76,7 +76,8 @@ private struct DraftValues: Sendable {
 
     init(_ wanted: CreateMachineRequest) throws(APIRefusal) {
         guard let given = wanted.name else {
-            throw APIRefusal(.badRequest, cause: "The request has neither a configuration nor a name.", cure: "Send one of them.")
+            throw APIRefusal(
+                .badRequest, cause: "The request has neither a configuration nor a name.", cure: "Send `configuration` or `name`.")
         }
         let name = try MachineReading.name(given)
         self.name = name

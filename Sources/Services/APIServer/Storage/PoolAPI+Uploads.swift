@@ -104,7 +104,7 @@ extension PoolAPI {
             if let offset = await volumes.received(for: job) { return offset }
             do { try await Task.sleep(for: APILimits.uploadPause) } catch { break }
         }
-        throw Self.uploadNotReady("This server has not prepared the upload yet.")
+        throw Self.uploadNotReady("This server is not ready to receive the upload yet.")
     }
 
     static func withoutServer(_ cause: String) -> APIRefusal {
@@ -121,14 +121,14 @@ extension PoolAPI {
 
     static func wrongOffset(_ offset: Int64, expected: Int64) -> APIRefusal {
         APIRefusal(
-            .conflict, cause: "\(expected) bytes of the file have arrived, but the request begins at byte \(offset).",
+            .conflict, cause: "The server has received \(expected) bytes of the file, but this request continues at byte \(offset).",
             cure: "Continue at byte \(expected).")
     }
 
     static func tooLong(_ length: Int64) -> APIRefusal {
         APIRefusal(
-            .tooLarge, cause: "The file is larger than the announced \(length) bytes.",
-            cure: "Delete the volume, and upload the file again with its current length.")
+            .tooLarge, cause: "The file is larger than the \(length) bytes that were declared when the upload began.",
+            cure: "Delete the unfinished volume, then upload the file again.")
     }
 
     static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
@@ -138,7 +138,8 @@ extension PoolAPI {
 
     /// Takes a seat for a request that sends a part of a file, because each one needs memory.
     private func keepUploadSeat(for caller: Caller) async throws(APIRefusal) -> EventStreamSeats.Ticket {
-        let ticket = try await keepSeat(among: uploadSeats, for: caller, "uploads", cure: "Wait until one upload has ended.")
+        let ticket = try await keepSeat(
+            among: uploadSeats, for: caller, "uploads", cure: "Wait until one of the uploads has finished, then try again.")
         _ = await uploadSeats.take(ticket)
         return ticket
     }
@@ -152,7 +153,9 @@ extension PoolView {
             return (job, volume, length)
         }
         guard task.state.hasEnded else {
-            throw APIRefusal(.notFound, cause: "Task \(task.id) is not an upload.", cure: "See `uploadTo` of GET /v1/volumes/{name}.")
+            throw APIRefusal(
+                .notFound, cause: "Task \(task.id) is not an upload.",
+                cure: "Send the file to the `uploadTo` address that GET /v1/volumes/{name} returns.")
         }
         throw PoolAPI.endedUpload(task.id, task.state, cause: task.cause)
     }

@@ -92,7 +92,7 @@ extension PoolAPI {
 extension APIRefusal {
     /// The refusal for a value that would be ignored.
     static func stray(_ name: String, with others: String) -> APIRefusal {
-        APIRefusal(.badRequest, cause: "The request has `\(name)`, which would be ignored.", cure: "Send it only with \(others).")
+        APIRefusal(.badRequest, cause: "`\(name)` has no effect in this request.", cure: "Omit it, or use it only with \(others).")
     }
 }
 
@@ -192,8 +192,8 @@ struct VolumeReading: Hashable, Sendable {
         guard !members.isEmpty else { throw withoutImages(package) }
         let names = members.prefix(8).map { APIRefusal.shown($0.name) }.joined(separator: ", ")
         throw APIRefusal(
-            .badRequest, cause: "The request does not name one of the disk images in volume \(package.name).",
-            cure: "Choose one with `member`: \(names).")
+            .badRequest, cause: "The request must specify which disk image to import from volume \(package.name).",
+            cure: "Set `member` to one of: \(names).")
     }
 
     static func withoutImages(_ volume: Volume) -> APIRefusal {

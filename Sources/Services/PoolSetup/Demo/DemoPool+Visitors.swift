@@ -43,7 +43,9 @@ extension DemoPool {
             let task = try await self.get(TaskDocument.self, "/v1/tasks/\(task)")
             return task.hasEnded ? task : nil
         }
-        guard ended.status == "done" else { throw DemoError("\(machine) got no disks: \(ended.cause ?? ended.status).") }
+        guard ended.status == "done" else {
+            throw DemoError("The disks of \(machine) could not be created: \(ended.cause ?? ended.status).")
+        }
     }
 
     /// Prints the address of the web UI, and the account for it.

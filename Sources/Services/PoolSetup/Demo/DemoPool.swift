@@ -44,7 +44,7 @@ package final class DemoPool {
         if manager.fileExists(atPath: settings.folder) {
             let isEmpty = try manager.contentsOfDirectory(atPath: settings.folder).isEmpty
             guard isEmpty || manager.fileExists(atPath: marker) else {
-                throw DemoError("\(settings.folder) is not empty and was not created by a demonstration. Choose another --dir.")
+                throw DemoError("\(settings.folder) is not empty and does not belong to an earlier demo. Choose another --dir.")
             }
             if !isEmpty, DemoStop.isRunning(folder: settings.folder) {
                 throw DemoError("A demo already runs in \(settings.folder). Stop it with `ovm pool demo --dir \(settings.folder) --stop`.")

@@ -183,7 +183,7 @@ extension DemoPool {
             )
         }
         guard machines.allSatisfy({ $0.status == "Running" }) else {
-            throw DemoError("Not every virtual machine runs at the end. Look at the agents' logs in \(settings.folder).")
+            throw DemoError("Some virtual machines are not running at the end of the demo. Look at the agents' logs in \(settings.folder).")
         }
     }
 

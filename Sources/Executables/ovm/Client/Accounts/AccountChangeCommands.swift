@@ -16,8 +16,10 @@ struct AccountSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the role, the groups or the expiry of an account.",
         discussion: """
-            The changes also apply to the account's open consoles and event streams (such as `ovm event watch`). If one change is refused, \
-            some of the other changes may already be in effect. Check the account with `ovm account show`.
+            The changes apply immediately, even to consoles and event streams (`ovm event watch`) that the user has open.
+
+            If you make several changes and the command fails, some changes may still have been applied. Check the result with `ovm \
+            account show`.
 
               ovm account set anna --role manager
               ovm account set anna --add-group billing --remove-group shop
@@ -36,16 +38,16 @@ struct AccountSetCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @Argument(help: "The account's name.", completion: .accountNames) var name: String
     @Option(help: "The account's new role.") var role: AccountRole?
-    @Option(help: "Whether a viewer sees the whole pool or only what its groups own.") var sees: Sight?
+    @Option(help: "For the role viewer: show the whole pool, or only the objects of the account's groups.") var sees: Sight?
     @Option(help: ArgumentHelp("Groups to add the account to.", valueName: "group,group"), completion: .groupLists)
     var addGroup: NameListArgument?
     @Option(help: ArgumentHelp("Groups to remove the account from.", valueName: "group,group"), completion: .groupLists)
     var removeGroup: NameListArgument?
-    @Option(help: ArgumentHelp("The account's lifetime from now on, such as 90d, or never.", valueName: "time"))
+    @Option(help: ArgumentHelp("The time until the account expires, such as 90d, or never.", valueName: "time"))
     var expires: ExpiryArgument?
     @Option(
         help: ArgumentHelp(
-            "Link the account to this single sign-on ID; '' removes the link. `ovm login --sso` shows unlinked users their ID.",
+            "Link the account to this single sign-on ID ('' unlinks it). New users get their ID from `ovm login --sso`.",
             valueName: "subject"))
     var sso: String?
 
@@ -86,8 +88,10 @@ struct AccountPasswordCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "password", abstract: "Set the password of an account.",
         discussion: """
-            The command asks for the new password. For your own account, it first asks for the current password, if there is one. In a \
-            script, write each password as a line to standard input. All other sessions of the account end.
+            The command prompts for the new password. If you change your own password, you must enter the current password first. In a \
+            script, write the passwords to standard input, one per line.
+
+            The change logs the account out everywhere, except in the session that runs this command.
 
               ovm account password
               ovm account password anna
@@ -113,8 +117,8 @@ struct AccountLockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lock", abstract: "Lock an account without deleting it.",
         discussion: """
-            Nobody can use the account until `ovm account unlock`. Its sessions, event streams and consoles end at once. The account keeps \
-            its password and its tokens.
+            Nobody can use the account until you run `ovm account unlock`. The account's login sessions, event streams and consoles are \
+            closed immediately. Its password and tokens work again after the unlock.
 
               ovm account lock anna --reason "on leave"
             """)

@@ -7,10 +7,12 @@ struct AccountCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "account", abstract: "Manage the accounts of the pool's users.",
         discussion: """
-            An account has a name, a role, and a password or tokens. Everyone can change their own password and tokens. The roles:
+            An account has a name, a role, and a password or tokens. All users can change their own password and tokens.
+
+            The role sets the account's permissions:
               monitor        reads the metrics only
-              viewer         reads the whole pool except secrets, or only what its groups own
-              user           manages the virtual machines of the account and of its groups
+              viewer         reads everything except secrets; can be limited to its groups
+              user           manages its own virtual machines and those of its groups
               manager        manages all virtual machines, servers and storage
               administrator  also manages accounts, groups and settings
 
@@ -68,11 +70,14 @@ struct AccountCommand: AsyncParsableCommand {
             commandName: "create", abstract: "Create an account with a password or a token.",
             discussion: """
                 With --password, the command asks for a password, or reads it from standard input. The user then logs in with `ovm login`.
-                Without --password, the command prints a token. The token is secret and is shown only once. With --pool-file, the command \
-                writes the token to a complete pool file instead. Give this file to the user as ~/.config/ovm/pool.json, then delete your \
-                copy.
-                A viewer without groups sees the whole pool. Other viewers see only what their groups own. To change what a viewer sees, \
-                use `ovm account set --sees`.
+
+                Without --password, the command prints a token. The token is secret and is shown only once.
+
+                With --pool-file, the command writes the token to a new pool file instead of printing it. A pool file contains everything \
+                that `ovm` needs to connect to the pool. Have the user save the file as ~/.config/ovm/pool.json, then delete your copy.
+
+                An account with the role viewer sees the whole pool by default. With --group, a viewer sees only the objects of those \
+                groups. You can change this later with `ovm account set --sees`.
 
                   ovm account create anna --role user --group shop --password
                   ovm account create backup --role user --expires 90d --pool-file backup.json
@@ -84,7 +89,8 @@ struct AccountCommand: AsyncParsableCommand {
         @Argument(help: "The account's name: 1 to 64 characters (A-Z a-z 0-9 . _ -).") var name: String
         @Option(help: "The account's role, which sets its permissions.") var role: AccountRole
         @Option(
-            help: ArgumentHelp("The account's groups, which share virtual machines.", valueName: "group,group"), completion: .groupLists)
+            help: ArgumentHelp("Groups to add the account to. Members of a group share its virtual machines.", valueName: "group,group"),
+            completion: .groupLists)
         var group: NameListArgument?
         @Option(help: ArgumentHelp("The account's lifetime, such as 90d (default: no limit).", valueName: "time"))
         var expires: TimeArgument?
@@ -118,10 +124,11 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate-token", abstract: "Replace all tokens of an account with a new one.",
             discussion: """
-                The old tokens and all sessions become invalid at once. The first account of the pool also has a certificate from `ovm \
-                pool bootstrap`. This certificate becomes invalid too.
-                For your own account, the command stores the new token in your pool file. For another account, or if you logged in with \
-                `ovm login`, the command prints the token. To write the token to a new pool file instead of printing it, add --pool-file.
+                The account's old tokens and login sessions stop working immediately. If the account was created by `ovm pool bootstrap`, \
+                its client certificate is revoked too.
+
+                If you rotate your own token, the command saves the new token in your pool file. The command prints the token instead if \
+                you name another account, or if you logged in with `ovm login`. To write the token to a new pool file, add --pool-file.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json
@@ -141,7 +148,8 @@ struct AccountCommand: AsyncParsableCommand {
                     }
                 }
                 guard target.poolFile == nil else {
-                    throw ValidationError("Your own new token is always stored in \(store.path). Omit --pool-file.")
+                    throw ValidationError(
+                        "--pool-file cannot be used for your own account. Omit it: your new token will be stored in \(store.path).")
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)
                 try console.confirm(changed, "Account \(account.name) has a new token. It is in \(store.path).")
@@ -153,7 +161,7 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "revoke", abstract: "Delete an account.",
             discussion: """
-                The pool rejects the password and the tokens of the account at once. The event streams and consoles of the account end too.
+                The account's password and tokens stop working immediately. Its open event streams and consoles are closed.
 
                   ovm account revoke anna --reason "left the company"
                 """, aliases: ["rm", "delete"])

@@ -32,8 +32,8 @@ struct AccountTokenCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create", abstract: "Add a token to an account and print it.",
             discussion: """
-                The token is secret and is shown only once. --scope sets the token's role. A token never has more permissions than its \
-                account.
+                The token is secret and is shown only once. Use --scope to restrict the token to a lower role. A token never has more \
+                permissions than its account.
 
                   ovm account token create --scope viewer --label "inventory script" --expires 90d
                   ovm account token create anna --label backup

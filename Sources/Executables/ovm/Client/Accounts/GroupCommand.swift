@@ -7,8 +7,8 @@ struct GroupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "group", abstract: "Manage the groups that share virtual machines.",
         discussion: """
-            The members of a group see and manage its virtual machines. A new virtual machine belongs to its creator, and to the \
-            creator's group.
+            All members of a group can see and manage the group's virtual machines. When a member creates a virtual machine, it is shared \
+            with the group by default.
 
               ovm group create shop --memory 64G --vcpus 32
               ovm account set anna --add-group shop
@@ -57,7 +57,7 @@ struct GroupCommand: AsyncParsableCommand {
             commandName: "create", abstract: "Create a group.",
             discussion: """
                 --memory and --vcpus limit the total memory and virtual CPUs of the group's running virtual machines. --disk limits the \
-                total size of all disks of the group, attached or not.
+                total size of the group's disks, including disks that are not attached.
 
                   ovm group create shop
                   ovm group create test --memory 64G --vcpus 32 --disk 2T
@@ -139,12 +139,12 @@ struct GroupLimitArguments: ParsableArguments {
     struct Limit: Sendable { let count: Int }
 
     @Option(
-        help: ArgumentHelp("The memory limit for all running virtual machines together, such as 64G (none: no limit).", valueName: "size"),
+        help: ArgumentHelp("The maximum total memory of the group's running virtual machines, such as 64G, or none.", valueName: "size"),
         transform: { try Limit(count: $0 == "none" ? 0 : MemoryArgument(text: $0).mebibytes) })
     var memory: Limit?
 
     @Option(
-        help: ArgumentHelp("The limit of virtual CPUs for all running virtual machines together (none: no limit).", valueName: "count"),
+        help: ArgumentHelp("The maximum total virtual CPUs of the group's running virtual machines, or none.", valueName: "count"),
         transform: { text in
             if text == "none" { return Limit(count: 0) }
             guard let count = Int(text), count > 0 else { throw ValidationError("Enter a number above 0, or `none` for no limit.") }
@@ -153,7 +153,7 @@ struct GroupLimitArguments: ParsableArguments {
     var vcpus: Limit?
 
     @Option(
-        help: ArgumentHelp("The limit for the total size of the group's disks, such as 2T (none: no limit).", valueName: "size"),
+        help: ArgumentHelp("The maximum total size of the group's disks, such as 2T, or none.", valueName: "size"),
         transform: { try Limit(count: $0 == "none" ? 0 : MemoryArgument(text: $0).mebibytes) })
     var disk: Limit?
 }

@@ -9,13 +9,13 @@ struct LoginCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "login", abstract: "Log in with a password or with single sign-on.",
         discussion: """
-            The command asks for the password, or reads it as a line from standard input. The session is stored in your pool file, and \
-            ends after 12 hours or with `ovm logout`. Until then, all commands use the rights of your account.
-            If this computer has no pool file yet, add --server. The command then shows the key of that server. Compare it with the key \
-            that `ovm server show` prints on a server of the pool. If the keys differ, do not continue: somebody else could receive your \
-            password.
+            The command prompts for the password, or reads it from standard input. Later `ovm` commands then run with the permissions of \
+            your account. The login is saved in your pool file. It lasts 12 hours, or until you run `ovm logout`.
 
-            With --sso, the command shows an address and a code. Open the address in a browser on any computer, and confirm the login there.
+            If this computer has no pool file yet, add --server. The command then shows the key of that server. Ask an administrator for \
+            the correct key, which `ovm server show` prints. If the keys differ, do not continue: somebody else could receive your password.
+
+            With --sso, the command shows a URL and a code. Open the URL in a browser on any computer, and confirm the login there.
 
               ovm login --name anna
               ovm login --name anna --server xen1.example.org
@@ -27,11 +27,13 @@ struct LoginCommand: AsyncParsableCommand {
     @Flag(help: "Log in with single sign-on, at the identity provider of your organisation.") var sso = false
     @Option(help: ArgumentHelp("A server of the pool. Only needed if there is no pool file.", valueName: "address"))
     var server: String?
-    @Option(help: ArgumentHelp("The server's expected key. Skips the prompt to confirm the key.", valueName: "digest"))
+    @Option(help: ArgumentHelp("The key that the server must have. Skips the confirmation prompt.", valueName: "digest"))
     var serverKey: String?
 
     func validate() throws {
-        guard !sso || name == nil else { throw ValidationError("Omit --name. With --sso, the identity provider sends your name.") }
+        guard !sso || name == nil else {
+            throw ValidationError("--name cannot be used with --sso, because the identity provider supplies your name.")
+        }
         guard serverKey == nil || server != nil else { throw ValidationError("--server-key needs --server.") }
         guard let server, Self.address(server) == nil else { return }
         throw ValidationError("\(server) is not an address. Enter HOST or HOST:PORT.")
@@ -107,9 +109,9 @@ struct LoginCommand: AsyncParsableCommand {
 /// `ovm logout`
 struct LogoutCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "logout", abstract: "End the session of `ovm login`.",
+        commandName: "logout", abstract: "Log out of the session that `ovm login` started.",
         discussion: """
-            The token of the session becomes invalid at once, and is removed from your pool file.
+            The session's token stops working immediately, and is removed from your pool file.
 
               ovm logout
             """)
@@ -119,7 +121,8 @@ struct LogoutCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.run(options) { client, console in
             guard let store = client.query.store, try store.read().session != nil else {
-                Console.complain("You are not logged in with `ovm login`. To revoke a token, run `ovm account token rm`.")
+                Console.complain(
+                    "There is no `ovm login` session to log out of. To revoke an account token instead, run `ovm account token rm`.")
                 throw ExitCode(1)
             }
             do throws(ClientError) {

@@ -11,9 +11,10 @@ struct EventCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List events, oldest first.",
             discussion: """
-                The command shows the newest events. With --since or --from, it shows the first events after that point. To \
-                continue the list later, use --since with the index of the last event. With -o json, pass the output's `through` field to \
-                --since.
+                By default, the command shows the newest events. With --since or --from, the list starts at that point instead.
+
+                Each event has a sequence number in the column INDEX. To get the next page, pass the last index to --since. In JSON \
+                output, the field `through` contains the index to pass.
 
                   ovm event ls
                   ovm event ls --limit 200
@@ -24,7 +25,7 @@ struct EventCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var options: ReadingOptions
-        @Option(help: ArgumentHelp("Only events after this index, as in the column INDEX.", valueName: "index"))
+        @Option(help: ArgumentHelp("Only events after this index (see the column INDEX).", valueName: "index"))
         var since: UInt64?
         @Option(help: ArgumentHelp("The maximum number of events (default: 50, or 1000 with --since or --from).", valueName: "count"))
         var limit: Int?
@@ -56,8 +57,10 @@ struct EventCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "watch", abstract: "Show new events until Ctrl-C.",
             discussion: """
-                If the connection is lost, the command continues on another server without missing an event. With -o json it prints one \
-                document per line. The pool keeps only the newest 2,000 events about tags, so --since cannot show older ones.
+                If the connection is lost, the command reconnects to another server and misses no events. With -o json, each event is one \
+                line of JSON.
+
+                --since first shows past events. For tag changes, it can show only the last 2,000 events.
 
                   ovm event watch
                   ovm event watch --since 4711 -o json
@@ -93,7 +96,7 @@ struct EventFilterOptions: ParsableArguments {
     var object: String?
     @Option(
         help: ArgumentHelp(
-            "Only events by this account or server: admin, operator/admin, server/alpha, or master/ (the pool itself).",
+            "Only events caused by this account or server: admin, operator/admin, server/alpha, or master/ (the pool itself).",
             valueName: "principal"))
     var by: String?
     @Option(help: ArgumentHelp("Only events of these kinds, separated by commas: vm-placed,vm-stopping.", valueName: "kinds"))

@@ -10,16 +10,16 @@ struct AutostartArguments: ParsableArguments {
     }
 
     @Option(
-        help: "Restart the virtual machine after its server lost power or was declared dead. Default for new virtual machines: on.")
+        help: "Restart the virtual machine if its server loses power or is declared dead (initially: on).")
     var autostart: Switch?
     @Option(
         help: ArgumentHelp(
-            "The position in the restart order, from 0 (first) to 9 (last). Default for new virtual machines: 5.",
+            "The position in the autostart order, from 0 (first) to 9 (last). New virtual machines have 5.",
             valueName: "number"))
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "How long the pool waits before it starts the next machines in the order, 0s to 10m. A new machine has 0s.",
+            "During autostart, the time to wait before the next --start-order begins, 0s to 10m (initially: 0s).",
             valueName: "time"))
     var startDelay: DelayArgument?
 

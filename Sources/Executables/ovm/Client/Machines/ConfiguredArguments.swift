@@ -12,15 +12,15 @@ struct ConfiguredArguments: ParsableArguments {
 
     @Option(help: ArgumentHelp("The boot order, such as dc (d: CD, c: disk, n: network).", valueName: "letters"))
     var boot: String?
-    @Option(help: "The action after a crash of the guest.")
+    @Option(help: "What to do if the guest crashes.")
     var onCrash: CrashAction?
     @Option(
-        help: ArgumentHelp("The limit for --memory while the virtual machine runs.", valueName: "size"),
+        help: ArgumentHelp("The maximum that --memory can be raised to while the virtual machine runs.", valueName: "size"),
         transform: MemoryArgument.init(text:))
     var maxmem: MemoryArgument?
-    @Option(help: ArgumentHelp("The limit for --vcpus while the virtual machine runs.", valueName: "count"))
+    @Option(help: ArgumentHelp("The maximum that --vcpus can be raised to while the virtual machine runs.", valueName: "count"))
     var maxvcpus: Int?
-    @Option(help: "Turn the display for `ovm vm vnc` on or off.")
+    @Option(help: "Turn the VNC display on or off (see `ovm vm vnc`).")
     var vnc: AutostartArguments.Switch?
     @Option(help: ArgumentHelp("A description of the virtual machine; \"\" removes it.", valueName: "text"))
     var description: String?

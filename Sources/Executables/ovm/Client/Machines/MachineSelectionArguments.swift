@@ -4,7 +4,7 @@ import ArgumentParser
 
 /// The virtual machines that a command applies to: by name, by pattern, by tag.
 struct MachineSelectionArguments: ParsableArguments {
-    @Argument(help: "Names, or quoted patterns such as 'web*'.", completion: .machineNames)
+    @Argument(help: "Names of virtual machines, or quoted patterns such as 'web*'.", completion: .machineNames)
     var names: [String] = []
     @Option(name: .customLong("tag"), help: ArgumentHelp("Only virtual machines with this tag. Repeatable.", valueName: "key[=value]"))
     var tags: [String] = []

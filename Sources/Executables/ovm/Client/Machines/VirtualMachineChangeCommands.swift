@@ -7,19 +7,27 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the settings of virtual machines.",
         discussion: """
-            You can change memory and virtual CPUs while a virtual machine runs, up to the maxmem and maxvcpus that it was started with. \
-            To take away more than half of the memory, add --force. The guest may then run out of memory and kill processes.
-            --preferred "" allows all servers of the pool. If you copied the local disks of a stopped virtual machine to another server, \
-            allow only that server: --preferred SERVER.
-            --add-rule and --remove-rule change the list of names in an affinity or anti-affinity rule. If a rule selects virtual machines \
-            by tag, change the tags with `ovm vm tag`.
-            After a server loses power, the pool restarts the virtual machines that were running there. Those with --start-order 0 start \
-            first. When all of them run or have failed, the pool waits for their --start-delay. Then it starts those with --start-order 1, \
-            and so on.
+            You can change --memory and --vcpus while a virtual machine runs. The upper limits are the maxmem and maxvcpus settings that \
+            it was started with. To remove more than half of the memory, add --force. The guest may then run out of memory and kill \
+            processes.
+
+            --preferred limits the servers that a virtual machine may run on; --preferred "" allows all servers. If you have copied a \
+            virtual machine's local disks to another server, set --preferred to that server.
+
+            --add-rule and --remove-rule add the virtual machine to a placement rule (see `ovm rule`), or remove it. If the rule selects \
+            its members by tag, use `ovm vm tag` instead.
+
+            After a server loses power, the pool restarts the virtual machines that were running there. Virtual machines with \
+            --start-order 0 start first. When each has started or failed, the pool waits for their --start-delay. The pool then continues \
+            with --start-order 1, and so on.
+
             You can use --boot, --maxmem, --maxvcpus and --vnc only while the virtual machine is off. For other settings of the vm.cfg, \
             use `ovm vm edit`.
-            For each virtual machine, either all changes are made or none. If you use --owner or --group, make other changes with a \
-            separate command. Only managers can change the owner.
+
+            Do not combine --owner or --group with other changes; run a separate command. Changing the owner requires the role manager or \
+            administrator.
+
+            If the pool refuses one change to a virtual machine, that virtual machine stays unchanged.
 
               ovm vm set web01 --memory 8G --vcpus 4
               ovm vm set web01 --add-rule spread-web --remove-rule old
@@ -36,9 +44,9 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
     @OptionGroup var selection: MachineSelectionArguments
-    @Option(help: ArgumentHelp("The memory, such as 512M or 64G.", valueName: "size"), transform: MemoryArgument.init(text:))
+    @Option(help: ArgumentHelp("The memory size, such as 512M or 64G.", valueName: "size"), transform: MemoryArgument.init(text:))
     var memory: MemoryArgument?
-    @Flag(help: "Allow a running virtual machine to lose more than half of its memory.")
+    @Flag(help: "Allow removing more than half of the memory of a running virtual machine.")
     var force = false
     @Option(help: ArgumentHelp("The number of virtual CPUs.", valueName: "count"))
     var vcpus: Int?
@@ -119,7 +127,7 @@ struct VirtualMachineRenameCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rename", abstract: "Rename a virtual machine that is off.",
         discussion: """
-            Rules that name the virtual machine are updated. The name in its vm.cfg stays the same.
+            Placement rules that list the virtual machine are updated to the new name. The name in the vm.cfg does not change.
 
               ovm vm rename web01 web-old
             """)

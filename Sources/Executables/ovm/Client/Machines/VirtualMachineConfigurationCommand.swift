@@ -6,15 +6,16 @@ import VMConfigFile
 /// `ovm vm config`
 struct VirtualMachineConfigurationCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "config", abstract: "Check and convert vm.cfg files, without a pool.", subcommands: [Check.self, Convert.self])
+        commandName: "config", abstract: "Check and convert vm.cfg files (no pool needed).", subcommands: [Check.self, Convert.self])
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check", abstract: "Check vm.cfg files and show their settings.",
             discussion: """
-                If a file has an error, the command prints the first error with its line number, and continues with the next file. The \
-                exit status is then 1. The command also warns of settings that `ovm` does not support on Xen. With -o json or yaml there \
-                is one document per file.
+                For each invalid file, the command prints the first error and its line number. The exit status is 1 if any file is \
+                invalid. The command also warns about settings that `ovm` does not support on Xen.
+
+                With -o json or -o yaml, the command prints one document per file.
 
                   ovm vm config check web01.cfg
                   ovm vm config check -o json *.cfg
@@ -63,15 +64,16 @@ extension VirtualMachineConfigurationCommand {
         static let configuration = CommandConfiguration(
             commandName: "convert", abstract: "Convert a vm.cfg to the format of xl.cfg.",
             discussion: """
-                The command prints the new text to standard output, without the comments of the old file. It warns of settings whose \
-                meaning is unclear.
-                With --for xl, keys that xl cannot read become comments, and the access mode `w!` (shared write) becomes `rw`. The command \
-                warns of each change.
+                The command prints the result to standard output. Comments in the original file are dropped. Ambiguous settings cause a \
+                warning.
+
+                With --for xl, settings that xl cannot read are commented out. The disk access mode `w!` (shared write) is changed to \
+                `rw`. The command prints a warning for each of these changes.
 
                   ovm vm config convert web01.cfg > web01.xl.cfg
                 """)
 
-        @Option(name: .customLong("for"), help: "The program that will read the result: xl, or pool (ovm itself, with all settings).")
+        @Option(name: .customLong("for"), help: "The program that will read the result: xl, or pool (for ovm; keeps all settings).")
         var reader: ReaderName = .pool
         @Argument(help: ArgumentHelp("The file, or - for standard input.", valueName: "file"), completion: .file(extensions: ["cfg"]))
         var file: String

@@ -15,10 +15,14 @@ struct VirtualMachineConsoleCommand: AsyncParsableCommand {
         discussion: """
             Ctrl-] closes the console. All other keys go to the guest, including Ctrl-C. Several people can open the same console. They \
             all see the same output, and the guest receives what each of them types.
-            You can also send input from a pipe or a file. The console stays open after the end of this input. The event log records who \
-            opened a console, and the --reason.
-            --log shows the last output of the guest, even after the virtual machine was stopped or has crashed.
-            Exit status 0: you closed the console, or the guest did. Exit status 1: the connection was lost.
+
+            You can also send input from a pipe or a file. The console stays open when that input ends.
+
+            The event log records who opened the console, together with any --reason.
+
+            --log prints the guest's most recent output. This works even after the virtual machine has stopped or crashed.
+
+            Exit status 0: you or the guest closed the console. Exit status 1: the connection was lost.
 
               ovm vm console web01
               ovm vm console web01 --reason "boot hangs"
@@ -75,8 +79,10 @@ struct VirtualMachineDisplayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "vnc", abstract: "Connect a local VNC viewer to a virtual machine.",
         discussion: """
-            The command prints the address for the viewer, and forwards connections until Ctrl-C. Only programs on this computer can \
-            connect. If the vm.cfg sets a password (vncpasswd), the viewer asks for it. --show-password prints this password.
+            The command opens a local port and prints its address. Point your VNC viewer at that address. The command forwards the \
+            connection to the virtual machine until you press Ctrl-C. Only programs on this computer can connect.
+
+            If the vm.cfg sets a password (vncpasswd), the viewer asks for it. --show-password prints this password.
 
               ovm vm vnc web01
               ovm vm vnc web01 --show-password

@@ -7,27 +7,28 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create a virtual machine: from a template, with empty disks, or from a vm.cfg.",
         discussion: """
-            Without -f, the pool creates the vm.cfg from the template and your options. If you choose no template, the virtual machine has \
-            emulated hardware, a display and one network interface. To change the vm.cfg later, use `ovm vm edit`.
+            Without -f, the pool generates a vm.cfg from your options and from the --template, if you name one. Without a template, you \
+            get an HVM virtual machine with a VNC display and one network interface. To change the vm.cfg later, use `ovm vm edit`.
 
               ovm vm create db01 --memory 4G --disk 40G --cd debian --start
               ovm vm create web02 --template debian12 --ssh-key ~/.ssh/id_ed25519.pub --start
               ovm vm create web03 --template debian12 --disk 80G --ip 10.0.0.7/24 --gateway 10.0.0.1 --dns 10.0.0.1
 
-            With -f, the pool stores your vm.cfg unchanged. Only an administrator can use settings that give access to files or programs \
-            of the server. Other accounts can use disks in repositories. For any other folder or device, an administrator must first \
-            run `ovm pool set --release`.
+            With -f, the pool stores your vm.cfg unchanged. Only administrators may use vm.cfg settings that give access to the server's \
+            own files or programs. Other accounts may use only disks in the pool's repositories, or in locations that an administrator has \
+            allowed with `ovm pool set --release`.
 
               ovm vm create -f web01.cfg
               ovm vm create web02 -f template.cfg --preferred alpha,beta --autostart off
 
-            After a server loses power, the pool restarts the virtual machines that were running there. --autostart off prevents this.
+            After a server loses power, the pool restarts the virtual machines that were running there. To exclude this virtual machine, \
+            add --autostart off.
             """)
 
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
-    @Argument(help: "The name in the pool (default: the name in the vm.cfg).")
+    @Argument(help: "The virtual machine's name (default: the name in the vm.cfg).")
     var name: String?
     @Option(
         name: .shortAndLong, help: ArgumentHelp("The vm.cfg, or - for standard input.", valueName: "file"),
@@ -49,7 +50,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
 
     func validate() throws {
         if let name, name.hasSuffix(".cfg"), file == nil {
-            throw ValidationError("To use a vm.cfg, run `ovm vm create -f \(name)`.")
+            throw ValidationError(
+                "\(name) looks like a file name. To create a virtual machine from this file, run `ovm vm create -f \(name)`.")
         }
         guard file == nil else {
             guard parts.isEmpty && boot.isEmpty else {
@@ -57,9 +59,9 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             }
             return
         }
-        guard name != nil else { throw ValidationError("Enter a name for the new virtual machine, or add a vm.cfg with -f.") }
+        guard name != nil else { throw ValidationError("Enter a name for the new virtual machine, or specify a vm.cfg with -f.") }
         guard parts.memory != nil || parts.template != nil else {
-            throw ValidationError("Add --memory, such as --memory 4G, or a --template, which sets the memory.")
+            throw ValidationError("The memory size is missing. Add --memory (such as --memory 4G) or --template.")
         }
     }
 
@@ -95,18 +97,18 @@ struct MachinePartsArguments: ParsableArguments {
         }
     }
 
-    @Option(help: ArgumentHelp("The template.", valueName: "name"), completion: .templateNames)
+    @Option(help: ArgumentHelp("The template to create the virtual machine from.", valueName: "name"), completion: .templateNames)
     var template: String?
     @Option(
-        help: ArgumentHelp("The memory, such as 512M or 4G (default: that of the template).", valueName: "size"),
+        help: ArgumentHelp("The memory size, such as 512M or 4G (default: from the template).", valueName: "size"),
         transform: MemoryArgument.init(text:))
     var memory: MemoryArgument?
-    @Option(help: ArgumentHelp("The number of virtual CPUs (default: that of the template, or 1).", valueName: "count"))
+    @Option(help: ArgumentHelp("The number of virtual CPUs (default: from the template, or 1).", valueName: "count"))
     var vcpus: Int?
     @Option(
         help: ArgumentHelp(
-            "The size of a new disk, such as 40G, or the name of an existing one. Repeatable.",
-            discussion: "With a template, the sizes apply to its disks in order. A disk cannot be smaller than in the template.",
+            "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
+            discussion: "With a template, the first size enlarges the template's first disk, and so on. Disks cannot shrink.",
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []
@@ -142,10 +144,11 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "clone", abstract: "Copy a virtual machine with its disks.",
         discussion: """
-            On XFS and on LVM thin pools, the original can keep running. The guest of the clone then boots as if its power had failed. On \
-            other storage, stop the original first.
-            The clone has its own MAC addresses. Without --ssh-key, --ip or --dns, its guest keeps the host name and the fixed IP address \
-            of the original. Change the host name and the address before both guests run on the same network.
+            Stop the original first, unless its disks are on XFS or on an LVM thin pool. If you clone a running virtual machine, the clone \
+            boots as if after a power failure.
+
+            The clone gets new MAC addresses. Its guest keeps the original's host name and static IP address, unless you use --ssh-key, \
+            --ip or --dns. Make sure that the host names and addresses differ before you run both guests on the same network.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start

@@ -7,9 +7,10 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rm", abstract: "Delete virtual machines that are not running.",
         discussion: """
-            Without --disks, the disks stay. With --disks, the pool also deletes the disks that it manages, except disks that another \
-            virtual machine or a template uses.
-            To delete by pattern, --tag or --all, or to delete several virtual machines, add --yes.
+            By default, the disks are kept. With --disks, the virtual machine's disks in the pool's repositories are deleted too. A disk \
+            is always kept if another virtual machine or a template uses it.
+
+            You must add --yes if you name several virtual machines, or if you use a pattern, --tag or --all.
 
               ovm vm rm web01
               ovm vm rm web01 --disks

@@ -16,11 +16,14 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a disk to a virtual machine.",
             discussion: """
-                Enter the name of a disk from `ovm disk ls`, or describe the disk in the syntax of the vm.cfg. In this syntax, you can \
-                write the disk's name instead of its path.
-                You can attach a disk while the virtual machine runs, if its server can access the disk. Two running virtual machines can \
-                share a disk only if both use it read-only, or if both vm.cfg files set the disk's access mode to `w!` (shared write, for \
-                a cluster file system). The command rewrites the vm.cfg, and comments in it are lost.
+                Enter the name of a disk from `ovm disk ls`, or describe the disk in the syntax of the vm.cfg. In the vm.cfg syntax, you \
+                can also use a disk's name in place of the path.
+
+                You can attach a disk while the virtual machine runs, if its server can access the disk. The command rewrites the vm.cfg, \
+                which removes any comments from it.
+
+                Two running virtual machines can share a disk only if both attach it read-only, or both with the access mode `w!`. The \
+                mode `w!` allows shared writes, for cluster file systems.
 
                   ovm vm disk attach web01 data
                   ovm vm disk attach web01 'data,raw,xvdb,w!'
@@ -49,8 +52,10 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "detach", abstract: "Detach a disk from a virtual machine.",
             discussion: """
-                The disk file is not deleted. Unmount the disk in the guest first. If the guest still uses the disk after 10 seconds, the \
-                command fails and the disk stays attached. With --force, the disk is then detached anyway, and unwritten data is lost.
+                Detaching a disk does not delete it.
+
+                Unmount the disk in the guest first. If the guest still uses the disk after 10 seconds, the command fails and the disk \
+                stays attached. With --force, the disk is detached after those 10 seconds even if it is in use, and unwritten data is lost.
 
                   ovm vm disk detach web01 data
                   ovm vm disk detach web01 xvdb
@@ -62,7 +67,8 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         @OptionGroup var wait: WaitOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
-            help: ArgumentHelp("The disk's name, or its name in the guest, such as xvdb.", valueName: "disk"), completion: .diskNames)
+            help: ArgumentHelp("The disk's name, or its device name in the guest, such as xvdb.", valueName: "disk"), completion: .diskNames
+        )
         var disk: String
         @Flag(help: "Detach the disk even if the guest still uses it.")
         var force = false
@@ -81,7 +87,8 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cd", abstract: "Insert and eject CDs.",
         discussion: """
-            You can change the CD of a running virtual machine only if its type is hvm.
+            You can change the CD of a running virtual machine only if it is an HVM virtual machine.
+
             To add an empty drive, run `ovm vm disk attach web01 'vdev=hdc, devtype=cdrom, target='`.
 
               ovm vm cd insert web01 debian
@@ -141,7 +148,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
 
 /// The option that selects a CD drive.
 struct DriveOption: ParsableArguments {
-    @Option(help: ArgumentHelp("The drive, such as hdc. Needed only if there are several.", valueName: "vdev"))
+    @Option(help: ArgumentHelp("The CD drive, such as hdc. Required only if the virtual machine has several.", valueName: "vdev"))
     var drive: String?
 
     /// Returns the drive that was given, or the only one.
@@ -172,8 +179,10 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a network interface to a virtual machine.",
             discussion: """
-                You can attach an interface while the virtual machine runs, if its server has the bridge and enough free bandwidth for the \
-                rate= setting. Without mac=, the pool assigns a permanent MAC address.
+                You can attach an interface while the virtual machine runs. The bridge must exist on its server. If you set rate=, the \
+                server must also have that much bandwidth free.
+
+                If you omit mac=, the pool assigns a permanent MAC address.
 
                   ovm vm nic attach web01 'bridge=xenbr0'
                   ovm vm nic attach web01 'mac=00:16:3e:01:02:03,bridge=xenbr1,rate=100Mb/s'
@@ -202,7 +211,8 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "detach", abstract: "Detach a network interface from a virtual machine.",
             discussion: """
-                A running guest has 10 seconds to release the interface. Then the interface is removed.
+                If the virtual machine is running, the guest is asked to release the interface. After 10 seconds, the interface is removed \
+                even if the guest has not released it.
 
                   ovm vm nic detach web01 00:16:3e:2a:4c:8d
                   ovm vm nic detach web01 1

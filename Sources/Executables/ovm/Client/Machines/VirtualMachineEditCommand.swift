@@ -9,9 +9,10 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         commandName: "edit", abstract: "Edit the vm.cfg of a virtual machine.",
         discussion: """
             The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Your changes apply when you close the editor. While the \
-            virtual machine runs, only on_crash, on_reboot, on_poweroff and the description can change.
-            If the pool refuses your changes, or somebody else changes the vm.cfg while you edit it, the command keeps your text in a \
-            file. To continue with this file, use --file.
+            virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
+
+            The edit fails if the pool refuses your changes, or if somebody else has changed the vm.cfg in the meantime. The command then \
+            saves your version in a file. To continue editing, pass that file to --file.
 
               ovm vm edit web01
               EDITOR=nano ovm vm edit web01 --reason "new network"
@@ -21,7 +22,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Continue with the text that an earlier `ovm vm edit` kept in this file.", valueName: "file"),
+        help: ArgumentHelp("Continue editing this file, which a failed `ovm vm edit` saved.", valueName: "file"),
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
@@ -57,6 +58,6 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
 
     /// Prints where the text is, and the command that continues with it.
     private static func explain(_ path: String, _ name: String) {
-        Console.note("Your text is in \(path). To continue with it: ovm vm edit \(name) --file \(path)\n")
+        Console.note("Your edits are saved in \(path). To continue editing: ovm vm edit \(name) --file \(path)\n")
     }
 }

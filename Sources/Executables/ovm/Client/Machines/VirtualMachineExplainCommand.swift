@@ -7,10 +7,13 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Show where a virtual machine would start, and why.",
         discussion: """
-            The table shows the free resources of each server after the start, or the reason why a server is excluded. `ovm vm start` \
-            first looks for the servers that break the fewest soft rules (see `ovm rule --help`). Of these servers, it takes the server \
-            with the highest score.
-            The score is the lowest of the server's four free percentages: memory, virtual CPUs, network and disk.
+            For each server, the table shows how much memory, virtual CPU, network and disk capacity would remain free after the start. \
+            The lowest of these four percentages is the server's score. If a server cannot run the virtual machine, the table shows the \
+            reason instead.
+
+            `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). If several servers are equal in \
+            this, the highest score wins.
+
             With -f, the command evaluates a vm.cfg without creating a virtual machine.
 
               ovm vm explain web01
@@ -39,9 +42,10 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     var tag: [String] = []
 
     func validate() throws {
-        guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or add a vm.cfg with -f.") }
+        guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or specify a vm.cfg with -f.") }
         guard file != nil || preferred == nil && tag.isEmpty else {
-            throw ValidationError("--preferred and --tag need -f. An existing virtual machine already has preferred servers and tags.")
+            throw ValidationError(
+                "--preferred and --tag work only with -f. For an existing virtual machine, its own preferred servers and tags apply.")
         }
     }
 

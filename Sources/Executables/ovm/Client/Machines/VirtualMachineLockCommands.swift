@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm vm lock`
 struct VirtualMachineLockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "lock", abstract: "Protect virtual machines from stops, changes and deletion.",
+        commandName: "lock", abstract: "Protect virtual machines from being stopped, changed or deleted.",
         discussion: """
             Nobody can stop, reboot, pause, suspend, change, rename or delete a locked virtual machine, not even with --force. You can \
             still start, resume and migrate it, and the pool starts it again after a power cut. To remove the lock, use `ovm vm unlock`.
@@ -24,9 +24,9 @@ struct VirtualMachineLockCommand: AsyncParsableCommand {
 /// `ovm vm unlock`
 struct VirtualMachineUnlockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "unlock", abstract: "Allow stops, changes and deletion of virtual machines again.",
+        commandName: "unlock", abstract: "Unlock virtual machines, so that they can be stopped, changed and deleted.",
         discussion: """
-            `ovm event ls --object vm/db01` shows who locked db01, and why.
+            To see who locked a virtual machine and why, run `ovm event ls --object vm/NAME`.
 
               ovm vm unlock db01
             """)

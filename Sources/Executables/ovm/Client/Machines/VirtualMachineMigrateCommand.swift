@@ -13,21 +13,23 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
               ovm vm migrate $(ovm vm ls --server alpha --status Running -o name)
 
             The last example migrates all running virtual machines of the server alpha.
-            During the migration, the virtual machine keeps running if possible. If live migration is not supported, the command warns \
-            you, and the virtual machine is paused while it migrates. A virtual machine never runs on two servers at once, even if a \
+
+            The command uses live migration, so the virtual machine keeps running. If live migration is not supported, the command prints \
+            a warning and pauses the virtual machine during the migration. A virtual machine never runs on two servers at once, even if a \
             server or an agent fails.
-            You can cancel a migration with `ovm task cancel` until the other server has taken over the virtual machine.
+
+            You can cancel a migration with `ovm task cancel` until the target server has taken over the virtual machine.
             """)
 
     @OptionGroup var options: ReadingOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
     @OptionGroup var selection: MachineSelectionArguments
-    @Option(help: ArgumentHelp("The target server (default: the best server).", valueName: "server"), completion: .serverNames)
+    @Option(help: ArgumentHelp("The target server (default: the pool chooses one).", valueName: "server"), completion: .serverNames)
     var to: String?
     @Option(help: ArgumentHelp("The maximum bandwidth in MiB/s, 1 to 100000 (default: no limit).", valueName: "mib"))
     var bandwidth: Int?
-    @Flag(help: "Only check the migration. Exit status 1: the migration is not possible.") var check = false
+    @Flag(help: "Only check whether the migration is possible. Exit with status 1 if it is not.") var check = false
 
     func run() async throws {
         if check { return try await showCheck() }

@@ -7,11 +7,11 @@ import PoolModel
 struct EndOptions: ParsableArguments {
     @Flag(
         help: """
-            Act at once, without a shutdown of the guest. Unwritten data is lost.
+            Cut the power immediately, without shutting down the guest. Unwritten data is lost.
             """)
     var force = false
     @Option(
-        help: ArgumentHelp("Continue by force if the guest has not shut down after this time.", valueName: "time"))
+        help: ArgumentHelp("Cut the power if the guest has not shut down within this time, such as 2m.", valueName: "time"))
     var timeout: TimeArgument?
     @Flag(help: "Confirm --force for several virtual machines.")
     var yes = false

@@ -8,12 +8,14 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Start virtual machines. The pool chooses a server for each.",
         discussion: """
-            The command prints the chosen server and the reasons. If no server can run the virtual machine, the command prints a reason \
-            for each server, and ends with exit status 1.
+            The command prints the chosen server and why it was chosen. If no server can run the virtual machine, the command prints why \
+            each server was rejected, and exits with status 1.
+
             A virtual machine with a local disk starts only on the server that has this disk. If you copied the disk to another server, \
             select that server with `ovm vm set --preferred`.
-            Two running virtual machines can share a disk only if both use it read-only, or if both vm.cfg files set the disk's access \
-            mode to `w!` (shared write, for a cluster file system).
+
+            Two running virtual machines can share a disk only if both attach it read-only, or both with the access mode `w!`. The mode \
+            `w!` allows shared writes, for cluster file systems.
 
               ovm vm start web01
               ovm vm start web01 --no-wait

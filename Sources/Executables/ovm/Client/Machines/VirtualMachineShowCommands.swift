@@ -7,8 +7,8 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the virtual machines.",
         discussion: """
-            The status "PoweredOff, should run" means that a power cut has stopped the virtual machine, and that the pool will start it \
-            again. The last column shows why it has not started yet.
+            The status "PoweredOff, should run" means that a power cut stopped the virtual machine. The pool will restart it \
+            automatically. The last column shows what the restart is waiting for.
 
               ovm vm ls
               ovm vm ls -o wide
@@ -41,8 +41,10 @@ struct VirtualMachineShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show a virtual machine.",
         discussion: """
-            -o json and -o yaml also show the vm.cfg. --config prints only the vm.cfg, with the current UUID, memory and virtual CPUs. If \
-            you create the virtual machine again from this file, it keeps its UUID and MAC addresses.
+            The JSON and YAML output includes the vm.cfg.
+
+            --config prints only the vm.cfg, with the current UUID, memory size and number of virtual CPUs. You can pass this output to \
+            `ovm vm create -f` to recreate the virtual machine with the same UUID and MAC addresses.
 
               ovm vm show web01
               ovm vm show web01 --config > web01.cfg
@@ -52,7 +54,7 @@ struct VirtualMachineShowCommand: AsyncParsableCommand {
 
     @OptionGroup var options: ReadingOptions
     @OptionGroup var watch: WatchOption
-    @Flag(help: "Print only the vm.cfg, for `ovm vm create`.")
+    @Flag(help: "Print only the vm.cfg.")
     var config = false
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 

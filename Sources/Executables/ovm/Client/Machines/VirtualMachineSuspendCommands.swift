@@ -13,8 +13,8 @@ struct VirtualMachineSuspendCommand: AsyncParsableCommand {
               ovm vm suspend web01
               ovm vm suspend 'batch-*' --no-wait
 
-            The memory image is stored on shared storage if there is enough room. Otherwise it is stored on the server's local disk. In \
-            that case, only that server can resume the virtual machine, and the command warns you.
+            The memory is saved to shared storage if there is enough space. Otherwise it is saved to the server's local disk, and the \
+            command prints a warning. A virtual machine that was saved to a local disk can resume only on the same server.
             """)
 
     @OptionGroup var options: ClientOptions
@@ -38,9 +38,10 @@ struct VirtualMachineResumeCommand: AsyncParsableCommand {
         discussion: """
               ovm vm resume web01
               ovm vm resume --tag team=night
-              ovm vm stop web01 --force    # discards the memory image instead
+              ovm vm stop web01 --force    # discard the saved memory; do not resume
 
-            A memory image can be used only once. If the server fails while it resumes a virtual machine, the next start is a normal boot.
+            The saved memory can be used only once. If the server fails during the resume, the saved memory is lost. The virtual machine \
+            then boots normally at its next start.
             """)
 
     @OptionGroup var options: ClientOptions

@@ -7,9 +7,10 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tag", abstract: "Manage the tags of virtual machines.",
         discussion: """
-            A tag has a key and a value. The key has 1 to 128 characters (A-Z a-z 0-9 . _ / -). The value has at most 1,024 bytes. In the \
-            examples, the key is owner/team and the value is "storage". --tag rack=3 selects only virtual machines that already have the \
-            tag rack=3.
+            A tag has a key and a value. The key has 1 to 128 characters (A-Z a-z 0-9 . _ / -). The value has at most 1,024 bytes.
+
+            The first two examples set the key owner/team to the value "storage". In the second example, --tag limits the change to \
+            virtual machines that have the tag rack=3.
 
               ovm vm tag set web01 owner/team storage
               ovm vm tag set 'web*' owner/team storage --tag rack=3
@@ -90,8 +91,8 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
                   ovm vm tag rm web01 owner/team
                   ovm vm tag rm '*' owner/team --tag owner/team=storage
 
-                The last example removes the tag owner/team from every virtual machine where its value is "storage". '*' matches all \
-                names, and --tag narrows the selection.
+                The last example removes the tag owner/team wherever its value is "storage". The pattern '*' matches all virtual machines, \
+                and --tag keeps only those with that value.
                 """, aliases: ["delete"])
 
         @OptionGroup var options: ClientOptions

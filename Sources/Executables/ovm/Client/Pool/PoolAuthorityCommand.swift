@@ -10,9 +10,10 @@ struct PoolAuthorityCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Print the authority's certificate, for curl and browsers.",
+            commandName: "show", abstract: "Print the pool's CA certificate, for curl and browsers.",
             discussion: """
-                The ovm command does not need this certificate, because the pool file has the key of each server.
+                Other programs need this certificate to verify the pool's servers. `ovm` itself does not need it, because it uses the \
+                server keys in your pool file.
 
                   ovm pool authority show > authority.pem
                   curl --cacert authority.pem https://xen1:4443/healthz
@@ -32,9 +33,11 @@ struct PoolAuthorityCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate", abstract: "Replace the certificate authority while the pool runs.",
             discussion: """
-                Use this command if somebody may have copied the authority's private key. Unused join tokens become invalid. Virtual \
-                machines, connections and account tokens are not affected. You do not need this command after `ovm server remove`, which \
-                replaces the authority automatically.
+                Use this command if the private key of the certificate authority (CA) may have been stolen. `ovm server remove` replaces \
+                the CA automatically, so you do not need this command after removing a server.
+
+                Unused join tokens become invalid. Virtual machines, connections and account tokens are not affected.
+
                 Afterwards, print the new certificate with `ovm pool authority show`. Install it wherever you used the old one, for \
                 example in browsers or for curl.
 

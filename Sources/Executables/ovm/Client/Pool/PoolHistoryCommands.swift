@@ -7,10 +7,10 @@ struct PoolShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show the whole state of the pool, now or earlier.",
         discussion: """
-            Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes. The pool deletes old history. If \
-            an index is too old, the error names the oldest index that you can use.
-            The output does not show which server is the master: use `ovm pool master`. The output also omits the vm.cfg files: use `ovm \
-            vm show NAME --config`.
+            Each change to the pool has a sequence number, its index. To see an earlier state, find its index with `ovm event ls` and pass \
+            it to --at. The pool keeps only recent history. If the index is too old, the error message shows the oldest available index.
+
+            The output omits the current master (see `ovm pool master`) and the vm.cfg files (see `ovm vm show NAME --config`).
 
               ovm pool show
               ovm pool show --at 4711
@@ -34,9 +34,10 @@ struct PoolDiffCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "diff", abstract: "Show the changes between two points in the pool's history.",
         discussion: """
-            Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes. The command lists the changes \
-            after the first index, up to the second one. Without a second index, it lists all changes until now. Each change has its \
-            author, time and reason.
+            Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes.
+
+            With FROM..TO, the command lists the changes after index FROM, up to index TO. If you omit TO, the list continues to the \
+            present. Each change is shown with its author, time and reason.
 
               ovm pool diff 4711
               ovm pool diff 4711..4800
@@ -44,7 +45,7 @@ struct PoolDiffCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var options: ReadingOptions
-    @Argument(help: ArgumentHelp("Two indexes, or only the first one.", valueName: "index..index")) var range: IndexRangeArgument
+    @Argument(help: ArgumentHelp("A range of indexes: FROM..TO, or only FROM.", valueName: "index..index")) var range: IndexRangeArgument
 
     func run() async throws {
         try await ClientSession.read(options) { client, console in

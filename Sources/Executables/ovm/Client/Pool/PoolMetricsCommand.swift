@@ -8,8 +8,9 @@ struct PoolMetricsCommand: AsyncParsableCommand {
         discussion: """
             Some metrics describe only the server that answers, for example its storage, its network and the resource usage of its virtual \
             machines. The other metrics describe the whole pool.
-            For Prometheus, create an account with the role monitor. Then let Prometheus scrape /metrics on each server with the token of \
-            this account.
+
+            For Prometheus, create an account with the role monitor. Then configure Prometheus to scrape /metrics on each server, using \
+            that account's token.
 
               ovm pool metrics
               ovm pool metrics | grep ovm_machines

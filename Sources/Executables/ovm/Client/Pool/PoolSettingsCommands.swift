@@ -28,23 +28,27 @@ struct PoolSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the pool's settings.",
         discussion: """
-            If the pool refuses one of the changes, it makes none of them. Running virtual machines are not affected: the CPU overcommit \
-            ratio applies only to later starts.
-            Voting servers elect the master, and a majority of them must store each change. After a change of the voter limit, servers \
-            gain or lose their vote one at a time. The master always keeps its vote.
+            If the pool refuses one change, no setting is changed. A new --cpu-overcommit applies only to later starts; running virtual \
+            machines are not affected.
+
+            Voting servers elect the master, and a majority of them must store each change. When you change --voter-limit, the pool adds \
+            or removes voting servers one at a time. The master always remains a voting server.
 
               ovm pool set --cpu-overcommit 6
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711
 
-            Users and managers can use disks in repositories. To let them also use another folder or device for disks, use --release. \
-            Every user can then use any file in this folder, except the disks of virtual machines that the user cannot see. Keep only \
-            users' disks in such a folder. --unrelease withdraws the permission, but attached disks stay attached.
+            By default, users and managers can use only disks in repositories. --release lets them also use a device, or the files in a \
+            folder, as disks. Keep nothing but users' disks in such a folder: every user can attach any file in it. The only exceptions \
+            are the disks of virtual machines that are hidden from that user.
+
+            --unrelease withdraws the permission. Disks that are already attached stay attached.
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            If a server's clock was ahead, the pool's time can stay ahead. New tokens then expire too late. Synchronize the clocks of \
-            all servers, for example with NTP. Then set the pool's time back, with an account that does not expire:
+            The pool keeps its own time, which decides when tokens and accounts expire. If server clocks were set too far ahead, the \
+            pool's time can remain ahead after you fix the clocks. New tokens then expire too late. To fix this, first synchronize all \
+            server clocks, for example with NTP. Then run this command from an account that has no expiry date:
 
               ovm pool set --correct-time
             """)
@@ -60,7 +64,8 @@ struct PoolSetCommand: AsyncParsableCommand {
     var voterLimit: Int?
     @Option(
         help: ArgumentHelp(
-            "Replace a voting server that was unreachable for this time, 10s to 30d (default in a new pool: 10m).", valueName: "time"))
+            "How long a voting server may be unreachable before it is replaced, 10s to 30d (default in a new pool: 10m).", valueName: "time"
+        ))
     var voterReplacement: TimeArgument?
     @Option(help: ArgumentHelp("A device or folder that users may use for disks. Repeatable.", valueName: "path"))
     var release: [String] = []
@@ -70,7 +75,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     var correctTime = false
     @Option(
         help: ArgumentHelp(
-            "Change the settings only if their last change has this index (see `ovm pool settings`).", valueName: "index"))
+            "Fail if somebody has changed the settings since you read this index in `ovm pool settings`.", valueName: "index"))
     var ifMatch: UInt64?
 
     func validate() throws {

@@ -7,8 +7,9 @@ struct PoolStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show a summary of the pool.",
         discussion: """
-            The summary is up to date as long as a majority of the voting servers (those that elect the master) is reachable. Otherwise \
-            the command shows the last state that one server knows, and the age of this state.
+            The summary is current if a majority of the voting servers is reachable. Voting servers are the servers that elect the master. \
+            Without a majority, the command shows the last known state and how old it is.
+
             Exit status 3: no server answered, or you used --fresh and the pool has no master.
 
               ovm pool status
@@ -45,7 +46,8 @@ struct PoolMasterCommand: AsyncParsableCommand {
             let answered = try await client.master()
             try console.show(answered) { PoolText.table(of: answered.document) }
             if answered.document.master == nil {
-                throw ClientError.unreachable(cause: "\(answered.document.answeredBy.name) answers, but does not know of a master.")
+                throw ClientError.unreachable(
+                    cause: "server \(answered.document.answeredBy.name) answers, but has no contact with a master.")
             }
         }
     }

@@ -5,12 +5,12 @@ import ArgumentParser
 /// `ovm pool token`
 struct PoolTokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Manage the tokens that servers need to join.",
+        commandName: "token", abstract: "Manage the tokens that new servers need to join the pool.",
         subcommands: [Create.self, List.self, Remove.self])
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "create", abstract: "Create a token for one new server.",
+            commandName: "create", abstract: "Create a join token for one new server.",
             discussion: """
                 The token is secret and is shown only once. Run `ovm pool join` on the new server, and enter the token there.
 
@@ -22,7 +22,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
         @Option(
             help: ArgumentHelp(
-                "The new server's roles: vm runs virtual machines, utility copies disks (default: both).", valueName: "vm,utility"),
+                "The new server's roles: 'vm' to run virtual machines, 'utility' to copy disks (default: both).", valueName: "vm,utility"),
             completion: .list(["vm", "utility", "vm,utility"]))
         var role: NameListArgument?
         @Option(help: ArgumentHelp("The token's lifetime, such as 30m or 2d (default: 3h).", valueName: "time"))
@@ -42,7 +42,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List the tokens, without their secrets.",
+            commandName: "ls", abstract: "List the join tokens, without their secrets.",
             discussion: """
                   ovm pool token ls
                   ovm pool token ls -o yaml
@@ -61,7 +61,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Revoke a token.",
+            commandName: "rm", abstract: "Revoke a join token.",
             discussion: """
                   ovm pool token rm 7
                 """, aliases: ["delete"])

@@ -9,9 +9,10 @@ struct RuleCommand: AsyncParsableCommand {
         discussion: """
             A rule applies to the virtual machines that you list, and to all virtual machines with one of the rule's tags. The pool checks \
             the rules when a virtual machine starts, resumes or migrates. A new rule does not move running virtual machines. `ovm rule ls` \
-            and `ovm rule show` report where a rule is broken.
-            A hard rule excludes each server where the rule would be broken. A soft rule is a preference: the pool chooses a server that \
-            breaks as few soft rules as possible.
+            and `ovm rule show` report any broken rules.
+
+            Rules are hard by default: the pool never chooses a server that would break a hard rule. A soft rule is only a preference: the \
+            pool chooses a server that breaks as few soft rules as possible.
 
               ovm rule add spread-web --anti-affinity --tag role=web
               ovm rule add shop --affinity --soft --vm shop01,shop-db
@@ -79,7 +80,7 @@ struct RuleCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List the rules, and show where they are broken.",
+            commandName: "ls", abstract: "List the rules, and show which are broken.",
             discussion: """
                   ovm rule ls
                   ovm rule ls -o json
@@ -118,7 +119,7 @@ struct RuleCommand: AsyncParsableCommand {
 
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set", abstract: "Make a rule hard or soft, or change its virtual machines.",
+            commandName: "set", abstract: "Change a rule's members, or make the rule hard or soft.",
             discussion: """
                 Running virtual machines are not moved. The changed rule applies when a virtual machine starts, resumes or migrates. A \
                 hard rule that contradicts another hard rule is refused.
@@ -135,7 +136,7 @@ struct RuleCommand: AsyncParsableCommand {
 
             static func help(for value: Strength) -> ArgumentHelp? {
                 switch value {
-                case .hard: "Make the rule strict: no virtual machine starts where it would break the rule."
+                case .hard: "Make the rule hard: no virtual machine starts where it would break the rule."
                 case .soft: "Make the rule a preference, which the pool follows if possible."
                 }
             }

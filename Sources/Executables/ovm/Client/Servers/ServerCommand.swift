@@ -53,10 +53,10 @@ struct ServerCommand: AsyncParsableCommand {
 
     struct Maintenance: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "maintenance", abstract: "Start or end the maintenance of a server.",
+            commandName: "maintenance", abstract: "Turn maintenance mode on or off for a server.",
             discussion: """
-                The pool starts no virtual machines on a server in maintenance. Virtual machines that already run there keep running, and \
-                the command lists them. To empty the server, migrate them.
+                The pool starts no virtual machines on a server in maintenance mode. Virtual machines that are already on the server keep \
+                running, and the command lists them. To empty the server, move them with `ovm vm migrate`.
 
                   ovm server maintenance on alpha --reason "new memory"
                   ovm vm migrate web01
@@ -71,7 +71,7 @@ struct ServerCommand: AsyncParsableCommand {
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
-        @Argument(help: "Start (on) or end (off) the maintenance.") var state: Switch
+        @Argument(help: "Whether to turn maintenance mode on or off.") var state: Switch
         @Argument(help: "The server's name.", completion: .serverNames) var name: String
 
         func run() async throws {
@@ -86,11 +86,13 @@ struct ServerCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove", abstract: "Remove a server from the pool.",
             discussion: """
-                The pool ignores the server from then on. To use the server in the pool again, run `ovm pool join` there with a new token. \
-                The server has seen the token of every account that sent it a request. If the server is sold or stolen, replace these \
-                tokens with `ovm account rotate-token`.
-                You cannot remove a server that has virtual machines: migrate or stop them first. If the server will never start again, \
-                run `ovm server declare-dead` first.
+                First migrate or stop all virtual machines on the server. If the server has failed permanently, run `ovm server \
+                declare-dead` instead, and then remove the server.
+
+                The pool ignores a removed server. To add the server again, run `ovm pool join` on it with a new join token.
+
+                If the server was sold or stolen, run `ovm account rotate-token` for every account that has connected to it. The server \
+                has seen the tokens of those accounts.
 
                   ovm server remove charlie --reason "sold"
                 """, aliases: ["rm", "delete"])

@@ -7,15 +7,19 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "declare-dead", abstract: "Let the virtual machines of a dead server start on other servers.",
         discussion: """
-            If the pool cannot reach a server, the virtual machines there have the status Unknown. They do not start on other servers, \
-            because they may still run. Use this command only if you have seen that the server is off. The command shows the server's last \
-            sign of life, and asks you to type the server's name.
-            After you confirm, the virtual machines can start on other servers. The pool starts those that were running, unless you have \
-            set --autostart off for them.
-            Warning: if the server is still on, its virtual machines can run on two servers at once. A virtual machine that runs twice \
-            destroys its disks. When the server reconnects, it powers off its copies of these virtual machines, but the disks may already \
-            be damaged.
-            To use the server again, reboot it. If it will not return, remove it with `ovm server remove`.
+            If the pool cannot reach a server, the virtual machines there have the status Unknown. The pool does not start them elsewhere, \
+            because they may still be running.
+
+            Use this command only after you have verified that the server is powered off. The command shows when the server was last seen, \
+            and asks you to type the server's name.
+
+            After you confirm, the virtual machines can start on other servers. The pool automatically restarts the virtual machines that \
+            were running, except those with --autostart off.
+
+            Warning: if the server is still on, its virtual machines can run on two servers at once. This corrupts their disks. When the \
+            server reconnects, it powers off its copies of these virtual machines, but the disks may already be damaged.
+
+            To return the server to the pool, reboot it. If the server is permanently lost, remove it with `ovm server remove`.
 
               ovm server declare-dead charlie --reason "power supply burnt"
               ovm server declare-dead charlie --yes charlie

@@ -6,7 +6,7 @@ extension TopOrder: ExpressibleByArgument {}
 
 /// The options of `top`.
 struct TopOptions: ParsableArguments {
-    @Option(help: "Sort by share of memory, share of virtual CPUs, or name.")
+    @Option(help: "Sort by reserved memory, reserved virtual CPUs, or name.")
     var sort: TopOrder = .memory
     @Flag(help: "Print the table only once. This is the default if standard output is not a terminal.")
     var once = false
@@ -26,7 +26,8 @@ struct ServerTopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Show the reserved resources of each server, live.",
         discussion: """
-            MEM%, VCPU% and NET% show how much of a server is reserved for virtual machines. "-" means that this is unknown.
+            MEM%, VCPU% and NET% show the percentage of each server's memory, virtual CPUs and bandwidth that is reserved for virtual \
+            machines. "-" means that the value is unknown.
 
               ovm server top
               ovm server top --sort cpu
@@ -50,8 +51,8 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Show the reserved resources of each virtual machine, live.",
         discussion: """
-            MEM% and VCPU% show how much of the server is reserved for the virtual machine. "-" means that the virtual machine is on no \
-            server.
+            MEM% and VCPU% show the percentage of the server's memory and virtual CPUs that is reserved for each virtual machine. "-" \
+            means that the virtual machine is not on any server.
 
               ovm vm top
               ovm vm top --sort name

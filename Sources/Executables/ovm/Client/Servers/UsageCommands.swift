@@ -21,8 +21,8 @@ struct ServerUsageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "usage", abstract: "Show the load of a server over time.",
         discussion: """
-            CPU and MEMORY show the average usage of the virtual machines, as a percentage of the server's capacity. "-" means that \
-            nothing was measured.
+            CPU and MEMORY show how much of the server's capacity its virtual machines used on average, in percent. "-" means that nothing \
+            was measured.
 
               ovm server usage alpha
               ovm server usage alpha --last 30d
@@ -46,7 +46,7 @@ struct VirtualMachineUsageCommand: AsyncParsableCommand {
         commandName: "usage", abstract: "Show the load of a virtual machine over time.",
         discussion: """
             CPU and MEMORY show the average load, as a percentage of the virtual machine's own CPUs and memory. "-" means that the virtual \
-            machine did not run.
+            machine was not running.
 
               ovm vm usage web01
               ovm vm usage web01 --last 2h

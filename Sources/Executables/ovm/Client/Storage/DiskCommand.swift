@@ -22,7 +22,7 @@ struct DiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create", abstract: "Create an empty disk.",
             discussion: """
-                The disk uses storage space only for data that the guest has written.
+                The disk is thin-provisioned: it uses storage space only for data that the guest has written.
 
                   ovm disk create data --size 40G
                   ovm disk create logs --size 200G --repository slow
@@ -46,9 +46,10 @@ struct DiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "clone", abstract: "Copy a disk.",
             discussion: """
-                On XFS and on LVM thin pools, the copy is ready at once and takes no space at first. You can copy a disk while a virtual \
-                machine uses it. The copy is then like a disk after a power cut.
-                On other storage, all data is copied. A virtual machine that uses the disk must be stopped first.
+                On XFS and on LVM thin pools, the copy is instant and initially takes no extra space. On this storage, you can also copy a \
+                disk that is in use. The copy is then crash-consistent, like a disk after a power cut.
+
+                On other storage, all data is copied. You must first stop any virtual machine that uses the disk.
 
                   ovm disk clone data data-test
                   ovm disk clone data data-new --size 80G
@@ -152,8 +153,10 @@ struct DiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rm", abstract: "Delete disks.",
             discussion: """
-                If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`. The pool keeps a deleted disk for a \
-                day: in the folder .bin of its repository, or as a logical volume whose name begins with .bin.
+                If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
+
+                The pool keeps the data of a deleted disk for up to a day. In a folder repository, the data is in the subfolder .bin. In \
+                an LVM repository, it is in a logical volume whose name begins with .bin.
 
                   ovm disk rm data
                   ovm disk rm web01-disk1 web01-disk2

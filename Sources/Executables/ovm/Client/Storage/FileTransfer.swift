@@ -6,7 +6,7 @@ import PoolModel
 /// The arguments of all commands that bring a file into the pool's storage.
 struct FileSourceArguments: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("A local file, or an http or https address from which a server downloads the file.", valueName: "file"),
+        help: ArgumentHelp("A local file to upload, or an http or https URL for a server to download.", valueName: "file"),
         completion: .file())
     var source: String
     @Option(help: "The name in the pool (default: the name of the file).")
@@ -16,10 +16,10 @@ struct FileSourceArguments: ParsableArguments {
         completion: .repositoryNames)
     var repository: String?
     @Option(
-        name: .customLong("sha256"), help: ArgumentHelp("The checksum that the file must have, in hexadecimal.", valueName: "digits"))
+        name: .customLong("sha256"), help: ArgumentHelp("The expected SHA-256 checksum of the file, in hexadecimal.", valueName: "digits"))
     var digest: String?
     @Option(
-        help: ArgumentHelp("The group that shares the new object (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("The group to share the result with (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 

@@ -17,10 +17,11 @@ struct ISOCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "upload", abstract: "Add a CD image to the pool.",
             discussion: """
-                The progress is printed to standard error. After Ctrl-C or a lost connection, repeat the command. It continues where it \
-                stopped. The SHA-256 of the file is checked at the end.
-                You and your group can use the image. A manager can approve it for all accounts. Images that managers upload are approved \
-                at once.
+                The progress is printed to standard error. If the upload is interrupted, run the same command again to resume it. The \
+                file's SHA-256 checksum is verified at the end.
+
+                At first, only you and your group can use the image. A manager can make it available to all accounts with `ovm iso \
+                approve`. Images that a manager uploads are approved automatically.
 
                   ovm iso upload debian.iso
                   ovm iso upload ~/Downloads/en-us.iso --name win2025
@@ -30,13 +31,13 @@ struct ISOCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var source: FileSourceArguments
-        @Flag(help: "Return when a server has started the download. Only for http and https addresses.")
+        @Flag(help: "With a URL: return as soon as a server has started the download.")
         var noWait = false
 
         func validate() throws {
             guard !noWait || source.isAddress else {
                 throw ValidationError(
-                    "--no-wait works only with a web address. Omit --no-wait: the command must run until it has sent the local file.")
+                    "--no-wait works only with a URL. To upload a local file, omit --no-wait.")
             }
         }
 

@@ -5,14 +5,19 @@ import ArgumentParser
 /// `ovm storage adopt`
 struct StorageAdoptCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "adopt", abstract: "Take over the content of an Oracle VM 2.x repository.",
+        commandName: "adopt", abstract: "Adopt the virtual machines, templates and disks of an Oracle VM 2.x repository.",
         discussion: """
-            First add the repository: `ovm storage add /OVS`. Its virtual machines must be off in Oracle VM.
+            First shut down the repository's virtual machines in Oracle VM. Then add the repository to the pool with `ovm storage add /OVS`.
 
-            The virtual machines in running_pool and publish_pool become virtual machines of the pool. seed_pool becomes templates, \
-            iso_pool becomes CD images, and sharedDisk becomes disks. The files stay where they are.
-            The virtual machines keep their UUIDs and MAC addresses. They are off until you start them. A second run adopts only what is \
-            new.
+            No files are moved or copied. The contents of each Oracle VM folder are adopted as follows:
+
+              running_pool, publish_pool  virtual machines
+              seed_pool                   templates
+              iso_pool                    CD images
+              sharedDisk                  disks
+
+            The virtual machines keep their UUIDs and MAC addresses. They stay off until you start them. If you run the command again, it \
+            skips everything that is already adopted.
 
               ovm storage adopt OVS --dry-run
               ovm storage adopt OVS
@@ -23,10 +28,10 @@ struct StorageAdoptCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @OptionGroup var wait: WaitOption
     @Argument(help: "The repository's name.", completion: .repositoryNames) var name: String
-    @Flag(help: "Only show what would be adopted, and what would be left out.")
+    @Flag(help: "Only show what would be adopted, and what would be skipped.")
     var dryRun = false
     @Option(
-        help: ArgumentHelp("The group that shares the new objects (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("The group to share the adopted objects with (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 
@@ -43,7 +48,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             let failed = wait.noWait ? 0 : try await failures(of: adoption.objects.compactMap(\.task), client)
             try console.show(adoption) { AdoptionText.text(of: adoption, in: name, isTrial: dryRun) }
             guard failed == 0 else {
-                Console.complain("Some adopted files cannot be used yet (number of failed tasks: \(failed)). `ovm task ls` shows why.")
+                Console.complain("Some adopted files cannot be used yet, because \(failed) of the tasks failed. `ovm task ls` shows why.")
                 throw ExitCode(1)
             }
         }

@@ -7,8 +7,8 @@ struct StorageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "storage", abstract: "Manage the repositories, which store the pool's disks and CD images.",
         discussion: """
-            A repository is a folder or an LVM thin pool. Virtual machines can migrate between all servers that have access to their \
-            repository.
+            A repository is a folder or an LVM thin pool. A virtual machine can migrate to any server that can access the repository with \
+            its disks.
 
               ovm storage add /OVS
               ovm storage ls
@@ -108,16 +108,17 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Check: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "check", abstract: "Find unknown files in repositories, and missing files of disks and CD images.",
+            commandName: "check", abstract: "Check repositories for missing files and unknown files.",
             discussion: """
-                Nothing is deleted. The exit status is 1 if a file is missing.
+                The command reports disks and CD images whose file is missing, and files that the pool does not know. It deletes nothing. \
+                The exit status is 1 if a file is missing.
 
                   ovm storage check
                   ovm storage check OVS --all
                 """)
 
         @OptionGroup var options: ClientOptions
-        @Flag(help: "List all files, including those of existing disks and CD images.")
+        @Flag(help: "List all files, not only the missing and unknown files.")
         var all = false
         @Argument(help: "The repositories' names (default: all).", completion: .repositoryNames) var names: [String] = []
 
@@ -153,7 +154,7 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove a repository from the pool. Its files stay.",
+            commandName: "rm", abstract: "Remove a repository from the pool, without deleting its files.",
             discussion: """
                 You cannot remove a repository while a virtual machine or a template uses a disk in it.
 

@@ -16,8 +16,8 @@ struct TemplateCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create", abstract: "Make a template from a virtual machine.",
             discussion: """
-                First delete keys, passwords and other unique data in the guest. Then stop the virtual machine. The command copies the \
-                disks, like `ovm disk clone`. The virtual machine itself does not change.
+                First delete keys, passwords and other unique data in the guest. Then stop the virtual machine. The command copies its \
+                disks into the template. The virtual machine itself does not change.
 
                   ovm template create web01
                   ovm template create web01 --name web --description "nginx, as of May"
@@ -27,7 +27,7 @@ struct TemplateCommand: AsyncParsableCommand {
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var machine: String
-        @Option(help: "The template's name (default: that of the virtual machine).")
+        @Option(help: "The template's name (default: the virtual machine's name).")
         var name: String?
         @Option(help: ArgumentHelp("A description of the template.", valueName: "text"))
         var description: String?
@@ -50,9 +50,10 @@ struct TemplateCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "import", abstract: "Make a template from an OVA file or a disk image.",
             discussion: """
-                The formats are OVA, qcow2, VMDK, VHD, VHDX and raw. An OVA file also sets the memory and the virtual CPUs. With a disk \
-                image, the template has 1 GiB of memory and 1 virtual CPU. After Ctrl-C or a lost connection, repeat the command. It \
-                continues where it stopped.
+                The supported formats are OVA, qcow2, VMDK, VHD, VHDX and raw. For an OVA file, the template takes its memory size and \
+                virtual CPUs from the file. For the other formats, the template gets 1 GiB of memory and 1 virtual CPU.
+
+                If the import is interrupted, run the same command again to resume it.
 
                   ovm template import win.ova
                   ovm template import debian-12-genericcloud-amd64.qcow2 --name debian12
@@ -64,7 +65,7 @@ struct TemplateCommand: AsyncParsableCommand {
         @OptionGroup var source: FileSourceArguments
         @Option(help: ArgumentHelp("A description of the template.", valueName: "text"))
         var description: String?
-        @Option(help: "The type of the virtual machines: hvm has emulated hardware, and pvh needs a guest that supports Xen.")
+        @Option(help: "The virtualization type: hvm (emulated hardware) or pvh (needs a guest with Xen support).")
         var type: Kind = .hvm
 
         func run() async throws {
@@ -101,7 +102,7 @@ struct TemplateCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Show a template. -o json and -o yaml also show its vm.cfg.",
+            commandName: "show", abstract: "Show a template. The JSON and YAML output includes its vm.cfg.",
             discussion: """
                   ovm template show debian12
                 """)
@@ -130,7 +131,7 @@ struct TemplateCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @Argument(help: "The template's name.", completion: .templateNames) var name: String
-        @Flag(help: "Withdraw the approval. Virtual machines that were created from the template stay.")
+        @Flag(help: "Withdraw the approval. Virtual machines created from the template are not affected.")
         var withdraw = false
 
         func run() async throws {
@@ -143,7 +144,7 @@ struct TemplateCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete a template with its disks. Virtual machines that were created from it stay.",
+            commandName: "rm", abstract: "Delete a template and its disks. Virtual machines created from it are not affected.",
             discussion: """
                   ovm template rm debian11
                 """, aliases: ["delete"])

@@ -6,11 +6,11 @@ import ArgumentParser
 struct VolumePlaceArguments: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The repository (default: the same as for the original; for an empty disk, the pool chooses one).", valueName: "name"),
+            "The repository for the new disk (default: the pool chooses; a copy stays in the original's repository).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
     @Option(
-        help: ArgumentHelp("The group that shares the new object (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("The group to share the new disk with (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 }
@@ -57,7 +57,7 @@ struct DiskImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Make a disk from a disk image (qcow2, VMDK, VHD, VHDX, raw) or from an OVA file.",
         discussion: """
-            After Ctrl-C or a lost connection, repeat the command. It continues where it stopped.
+            If the import is interrupted, run the same command again to resume it.
 
               ovm disk import web01.qcow2
               ovm disk import old.vmdk --name db01-data
@@ -67,7 +67,7 @@ struct DiskImportCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var source: FileSourceArguments
-    @Option(help: ArgumentHelp("The disk image to import, if an OVA file has several.", valueName: "name"))
+    @Option(help: ArgumentHelp("The disk image to import from an OVA file that contains several.", valueName: "name"))
     var member: String?
 
     func run() async throws {
@@ -92,7 +92,8 @@ struct PackageImport {
     func run<Made>(_ client: PoolClient, _ make: (VolumeDocument) async throws -> Made) async throws -> Made {
         let package = try await upload(client)
         let name = package.name
-        let advice = "The uploaded file stays in the pool as \(name), for the next attempt. `ovm disk rm \(name)` deletes it.\n"
+        let advice =
+            "The uploaded file is kept in the pool as \(name), so that you can try again. To delete it, run `ovm disk rm \(name)`.\n"
         return try await client.use(package: name, onKept: { Console.note(advice) }) { try await make(package) }
     }
 

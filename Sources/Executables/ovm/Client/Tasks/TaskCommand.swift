@@ -49,7 +49,7 @@ struct TaskCommand: AsyncParsableCommand {
 
     struct Watch: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "watch", abstract: "Wait until tasks have ended.",
+            commandName: "watch", abstract: "Wait for tasks to finish.",
             discussion: """
                 The progress is printed to standard error. Exit status 0: all tasks succeeded. Exit status 1: a task failed or was \
                 cancelled.
@@ -89,7 +89,7 @@ struct TaskCommand: AsyncParsableCommand {
 
     struct Cancel: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "cancel", abstract: "Cancel a task that has not ended.",
+            commandName: "cancel", abstract: "Cancel an unfinished task.",
             discussion: """
                   ovm task cancel 42 --reason "wrong server"
                 """)

@@ -63,7 +63,7 @@ package struct ConsoleSession: Sendable {
         get async {
             do {
                 return try await service.lookAgain(request) { [machine] state, context throws(APIRefusal) in
-                    if context.isStopping { return .lost(cause: "The agent that shows the console is stopping.") }
+                    if context.isStopping { return .lost(cause: "The agent that serves this console is stopping.") }
                     return state.machine(machine) == nil ? Self.notAllowed : nil
                 }
             } catch {
@@ -75,7 +75,7 @@ package struct ConsoleSession: Sendable {
     }
 
     private static let notAllowed = ConsoleFailure.notAllowed(
-        cause: "Your login is no longer valid, or your rights have changed.")
+        cause: "Your login is no longer valid, or your permissions have changed.")
 }
 
 /// Turns an HTTP connection into a WebSocket.

@@ -78,7 +78,7 @@ extension PoolAPI {
         }
     }
 
-    static let cureOfForbidden = "Use an account with a role that allows this."
+    static let cureOfForbidden = "Use an account that has the required role."
 
     static func withoutConsole(_ machine: VirtualMachine) -> APIRefusal { withoutConsole(machine.name.text, machine.status.rawValue) }
 
