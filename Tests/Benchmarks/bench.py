@@ -79,20 +79,23 @@ class Pool(System):
         self.token, self.servers = pool["token"], pool["servers"]
         self.context = ssl.create_default_context(cafile=self.servers[0]["data"] + "/certificates/authority.pem")
         self.context.check_hostname = False
-        for server in self.servers:
-            self.restart(server)
-        wait("a master", self.master)
+        # Otherwise the limits would be measured.
+        self.restart(requestsPerSecond=1_000_000, storageMebibytesPerSecond=1_000_000)
         self.ask("POST", "/v1/vms", {"configuration": "name = 'bench'\nmemory = 64\n"})
 
-    def restart(self, server):
-        """Restarts the agent with very high limits on requests and on storage work. Otherwise the limits would be measured."""
-        file = server["data"] + "/agent.json"
-        settings = json.load(open(file)) | {"requestsPerSecond": 1_000_000, "storageMebibytesPerSecond": 1_000_000}
-        json.dump(settings, open(file, "w"))
-        os.kill(server["pid"], signal.SIGTERM)
-        wait("an agent to end", lambda: self.has_ended(server["pid"]))
-        log = open(server["data"] + "/agent.log", "a")
-        self.processes.append(subprocess.Popen([self.program, "agent", "run", "--data", server["data"]], stdout=log, stderr=log))
+    def restart(self, **settings):
+        """Restarts the agents with these settings in agent.json. The value None removes a setting."""
+        for server in self.servers:
+            file = server["data"] + "/agent.json"
+            changed = {name: value for name, value in (json.load(open(file)) | settings).items() if value is not None}
+            json.dump(changed, open(file, "w"))
+            os.kill(server["pid"], signal.SIGTERM)
+            wait("an agent to end", lambda: self.has_ended(server["pid"]))
+            log = open(server["data"] + "/agent.log", "a")
+            process = subprocess.Popen([self.program, "agent", "run", "--data", server["data"]], stdout=log, stderr=log)
+            self.processes = [other for other in self.processes if other.poll() is None] + [process]
+            server["pid"] = process.pid
+        wait("a master", self.master)
 
     @staticmethod
     def has_ended(pid):

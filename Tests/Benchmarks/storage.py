@@ -4,16 +4,26 @@
 usage: storage.py OVM [--gibibytes 10] [--mebibytes 1024] [--repeats 3] [--folder /var/tmp] [--json FILE]
 
 --gibibytes is the size of the template, and --mebibytes that of each image and upload. The repository is a new XFS file system on a loop
-device in --folder, which needs 52 GiB with the defaults. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
+device in --folder, which needs 71 GiB with the defaults. Needs root, and the packages of `Deploy/install-packages.sh benchmarks`.
 
-All programs take turns. A result counts when it is on the disk, so `sync` follows the tools that do not wait for that. Prints a table, and
-writes it as JSON with --json.
+All programs take turns. The pool's results are on the disk when they count. Those of `qemu-img convert` alone are only in memory, so the
+table also has it with `sync`. The pool's speed limit is off, except for the rows about a running machine. Prints a table, and writes it as
+JSON with --json.
 """
-import argparse, contextlib, http.client, json, os, shutil, signal, socket, statistics, subprocess, sys, tempfile, time, urllib.parse
+import argparse, contextlib, http.client, json, mmap, os, random, shutil, signal, socket, statistics, subprocess, sys, tempfile, threading
+import time, urllib.parse
 
 import bench
 
 MEBIBYTE = 1 << 20
+# Name, format, options of qemu-img, whether the goal applies. The pool shares the blocks of the first two, and converts the others. The
+# last one shows a conversion that only the disk slows down. No program can write to a disk as fast as to memory.
+IMAGES = [
+    ("VMDK", "vmdk", [], True),
+    ("qcow2", "qcow2", [], True),
+    ("compressed VMDK", "vmdk", ["-o", "subformat=streamOptimized"], True),
+    ("VHD", "vpc", [], False),
+]
 
 
 def run(*command):
@@ -23,8 +33,8 @@ def run(*command):
 
 
 def fill(path, mebibytes):
-    """Writes data that no tool can leave out or compress."""
-    block = os.urandom(16 * MEBIBYTE)
+    """Writes data that no tool can leave out. Compression makes it about half as large, as it does with a real system."""
+    block = os.urandom(8 * MEBIBYTE).hex().encode()
     with open(path, "r+b" if os.path.exists(path) else "wb") as file:
         for number in range(0, mebibytes, 16):
             # Each block differs, in case that a tool looks for equal ones.
@@ -74,13 +84,40 @@ http {{ access_log off; client_max_body_size 0; client_body_temp_path {folder}/w
         self.process.wait()
 
 
+class Guest:
+    """Writes to its disk as a database in a running machine does: 4 KiB at a time, past the cache, and each write waits for the disk."""
+
+    MEBIBYTES = 64
+
+    def __init__(self, path):
+        self.path = path
+        fill(path, self.MEBIBYTES)
+
+    def waits(self, work):
+        """Writes 200 times a second during the work. Returns the milliseconds from the time when each write was due until its end."""
+        os.sync()
+        file, block, found = os.open(self.path, os.O_WRONLY | os.O_DIRECT | os.O_DSYNC), mmap.mmap(-1, 4096), []
+        worker, due = threading.Thread(target=work), time.monotonic()
+        worker.start()
+        while worker.is_alive() or due < time.monotonic() - 0.005:
+            time.sleep(max(0, due - time.monotonic()))
+            os.pwrite(file, block, random.randrange(self.MEBIBYTES * 256) * 4096)
+            found.append((time.monotonic() - due) * 1000)
+            due += 0.005
+        os.close(file)
+        return found
+
+
 class Contest:
     """The work for the pool and for the other tools. Each function returns after the result is complete."""
 
     def __init__(self, pool, disk, web, options):
         self.pool, self.disk, self.web, self.options, self.number = pool, disk, web, options, 0
         self.pool.ask("POST", "/v1/repositories", {"name": "bench", "path": disk.path})
-        bench.wait("the repository", lambda: len(pool.ask("GET", "/v1/repositories/bench")["servers"]) == len(pool.servers))
+        self.await_repository()
+
+    def await_repository(self):
+        bench.wait("the repository", lambda: len(self.pool.ask("GET", "/v1/repositories/bench")["servers"]) == len(self.pool.servers))
 
     def name(self):
         self.number += 1
@@ -131,11 +168,11 @@ class Contest:
 
     # Imports
 
-    def prepare_image(self, kind):
+    def prepare_image(self, kind, options):
         """Uploads a disk image. Returns its name in the pool."""
         raw, image = self.other(), self.other()
         fill(raw, self.options.mebibytes)
-        run("qemu-img", "convert", "-f", "raw", "-O", kind, raw, image)
+        run("qemu-img", "convert", "-f", "raw", "-O", kind, *options, raw, image)
         os.remove(raw)
         name = self.name()
         self.pool.ask("POST", "/v1/volumes", {
@@ -206,21 +243,34 @@ def measure(contest, options):
     rows = [row(what, "s", found["ovm"], "a full copy", found["copy_once"], "under 1 s", found["ovm"] < 1),
             row(what, "s", found["ovm"], "qemu-img create -b", found["overlay"], "under 1 s", found["ovm"] < 1)]
     rate = lambda time: options.mebibytes / time
-    for kind in ("vmdk", "qcow2"):
-        package = contest.prepare_image(kind)
+    for name, kind, image_options, has_goal in IMAGES:
+        package = contest.prepare_image(kind, image_options)
         found = compare(
             options.repeats, ovm=lambda: contest.imported(package), synced=lambda: contest.converted(package, kind, True),
             cached=lambda: contest.converted(package, kind, False))
-        own = rate(found["ovm"])
-        rows.append(row(f"import of {kind}", "MiB/s", own, "qemu-img convert, sync", rate(found["synced"]), "95 %",
-                        own >= 0.95 * rate(found["synced"])))
-        # Most of this result is only in memory. The line shows how much of the time is the disk's.
-        rows.append(row(f"import of {kind}", "MiB/s", own, "qemu-img convert", rate(found["cached"]), "", None))
+        own, alone = rate(found["ovm"]), rate(found["cached"])
+        goal = ("95 %", own >= 0.95 * alone) if has_goal else ("", None)
+        rows.append(row(f"import of {name}", "MiB/s", own, "qemu-img convert", alone, *goal))
+        rows.append(row(f"import of {name}", "MiB/s", own, "qemu-img convert, sync", rate(found["synced"]), "", None))
     contest.prepare_upload()
     found = compare(options.repeats, ovm=contest.uploaded, curl=contest.sent_and_summed)
     rows.append(row("upload with checksum", "MiB/s", rate(found["ovm"]), "curl to nginx, sha256sum", rate(found["curl"]), "faster",
                     found["ovm"] < found["curl"]))
-    return rows
+    return rows + disturbance(contest, package, kind, options)
+
+
+def disturbance(contest, package, kind, options):
+    """Returns the rows about a running machine, while the pool converts an image with its default speed limit."""
+    contest.pool.restart(storageMebibytesPerSecond=None)
+    contest.await_repository()
+    guest, waits = Guest(contest.other()), {}
+    works = {"ovm": lambda: contest.imported(package), "nothing": lambda: time.sleep(3),
+             "qemu-img convert, sync": lambda: contest.converted(package, kind, True)}
+    for _ in range(options.repeats):
+        for name, work in works.items():
+            waits.setdefault(name, []).extend(guest.waits(work))
+    slow = {name: statistics.quantiles(found, n=100)[-1] for name, found in waits.items()}
+    return [row("a machine's write during an import, p99", "ms", slow["ovm"], name, slow[name], "", None) for name in list(works)[1:]]
 
 
 def row(what, unit, own, rival, other, goal, is_reached):
@@ -232,7 +282,7 @@ def show(rows):
     print(f"{'':<42} {'ovm':>9} {'other':>9}       {'the other one':<26} goal")
     for line in rows:
         reached = {True: "reached", False: "MISSED", None: ""}[line["isReached"]]
-        digits = 2 if line["unit"] == "s" else 0
+        digits = 0 if line["unit"] == "MiB/s" else 2
         print(f"{line['case']:<42} {line['ovm']:>9.{digits}f} {line['other']:>9.{digits}f} {line['unit']:<5} {line['rival']:<26} "
               f"{line['goal']} {reached}".rstrip())
 
@@ -253,7 +303,7 @@ def main():
     options.folder, started = tempfile.mkdtemp(prefix="ovm-bench-", dir=options.folder), []
     try:
         # Deleted disks stay in the bin, and so do their blocks. A tenth of the space stays free.
-        space = int((options.gibibytes * 2048 + options.mebibytes * (7 * options.repeats + 6)) * 1.1) + 512
+        space = int((options.gibibytes * 2048 + options.mebibytes * (13 * options.repeats + 7)) * 1.1) + 512
         started.append(FileSystem(options.folder, space))
         started.append(WebServer(started[0].path))
         started.append(bench.Pool(os.path.abspath(options.program), options.folder))

@@ -39,7 +39,8 @@ struct ConversionTests {
     @Test("a conversion obeys the limit for its writes: at one byte a second, it does not advance")
     func obeysLimit() async throws {
         _ = try workshop.makeDisk()
-        let image = workshop.path(try workshop.convert(to: "qcow2"))
+        // No file system can share the blocks of a compressed image.
+        let image = workshop.path(try workshop.convert(to: "vmdk", "subformat=streamOptimized"))
         let member = try #require(try await tool.inspect(image, name: "upload").members.first)
         var limits = ImageLimits()
         limits.pause = .seconds(1)

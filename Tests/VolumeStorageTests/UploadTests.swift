@@ -41,6 +41,17 @@ struct UploadTests {
         #expect(scene.names("iso") == [".debian.iso.json", "debian.iso"])
     }
 
+    @Test("an upload counts against the limit for the copies of its server")
+    func sharesLimit() async throws {
+        let scene = try await Scene { $0.copyBytesPerSecond = 1 }
+        let (task, start) = (await begin(scene), WorkWatch.now())
+
+        _ = try await send("0123456789", at: 0, scene)
+        _ = await task.value
+
+        #expect(scene.storage.pace.pause(before: 1, at: start) >= .seconds(10))
+    }
+
     @Test("a part at another place is refused with the right one, and too many bytes are refused")
     func refusesWrongParts() async throws {
         let scene = try await Scene()

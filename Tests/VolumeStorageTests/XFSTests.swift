@@ -17,25 +17,33 @@ final class SmallXFS: Sendable {
         return nil
     }()
 
+    private let folder: TemporaryFolder
+    private let isMounted: Bool
     private let descriptor: Int32
     /// The folder, also for other processes.
-    var path: String { "/proc/\(getpid())/fd/\(descriptor)" }
+    var path: String { isMounted ? folder.path + "/point" : "/proc/\(getpid())/fd/\(descriptor)" }
 
-    init() throws {
-        let folder = try TemporaryFolder()
+    /// - Parameter isMounted: whether it stays mounted as long as this object exists. A sandbox gets only files of mounted file systems.
+    init(isMounted: Bool = false) throws {
+        folder = try TemporaryFolder()
         let (image, point) = (folder.path + "/image", folder.path + "/point")
         try FileManager.default.createDirectory(atPath: point, withIntermediateDirectories: false)
         write("", to: image)
         truncate(image, 320 << 20)
         try Self.run("/sbin/mkfs.xfs", "-q", image)
         try Self.run("/bin/mount", "-o", "loop", image, point)
+        unlink(image)
+        self.isMounted = isMounted
         descriptor = open(point, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        try Self.run("/bin/umount", "-l", point)
+        if !isMounted { try Self.run("/bin/umount", "-l", point) }
     }
 
-    deinit { close(descriptor) }
+    deinit {
+        if isMounted { try? Self.run("/bin/umount", "-l", path) }
+        close(descriptor)
+    }
 
-    private static func run(_ program: String, _ arguments: String...) throws {
+    static func run(_ program: String, _ arguments: String...) throws {
         let end = try ChildProgram(path: program, arguments: arguments).run(within: .seconds(60), StopSign()) { _ in }
         guard end.status == 0 else { throw StorageStop.other("\(program): \(end.errors)") }
     }
@@ -66,6 +74,40 @@ struct XFSTests {
         let old = try Data(contentsOf: URL(filePath: scene.path("disks/old.img")), options: .alwaysMapped)
         let new = try Data(contentsOf: URL(filePath: scene.path("disks/7.img")), options: .alwaysMapped)
         #expect(new.count == 120 << 20 && new.prefix(old.count) == old)
+    }
+
+    /// Makes an image of a raw disk with qemu-img, and imports it several times. Each result must have the content of the raw disk.
+    private func importImage(of raw: String, as format: String, _ options: String, on disk: SmallXFS, times: Int) async throws {
+        let (tool, image) = (DiskImageTool(), disk.path + "/image")
+        try SmallXFS.run("/usr/bin/qemu-img", "convert", "-f", "raw", "-O", format, "-o", options, raw, image)
+        let member = try #require(try await tool.inspect(image, name: "upload").members.first)
+        for number in 1...times {
+            try await tool.convert(member, of: image, to: "\(disk.path)/\(number)") { _ in }
+            try SmallXFS.run("/usr/bin/qemu-img", "compare", "-f", "raw", "-F", "raw", raw, "\(disk.path)/\(number)")
+        }
+    }
+
+    @Test("an imported disk shares the blocks of its image, so it takes no space", arguments: [("qcow2", "compat=1.1"), ("vmdk", "compat6")])
+    func sharesImage(format: String, options: String) async throws {
+        let (disk, folder) = (try SmallXFS(isMounted: true), try TemporaryFolder())
+        let raw = folder.path + "/raw"
+        try fill(raw, mebibytes: 80)
+        try OpenFile(descriptor: open(raw, O_RDWR), path: raw).write([UInt8](repeating: 7, count: 1 << 20), at: 99 << 20)
+
+        // The image and three copies would need more space than there is.
+        try await importImage(of: raw, as: format, options, on: disk, times: 3)
+    }
+
+    @Test(
+        "an image is converted if it is compressed, or if its data ends within a block",
+        arguments: [("vmdk", "subformat=streamOptimized"), ("qcow2", "compat=1.1"), ("qcow2", "cluster_size=512")])
+    func convertsImage(format: String, options: String) async throws {
+        let (disk, folder) = (try SmallXFS(isMounted: true), try TemporaryFolder())
+        let raw = folder.path + "/raw"
+        try fill(raw, mebibytes: 1)
+        try OpenFile(descriptor: open(raw, O_RDWR), path: raw).write([UInt8](repeating: 7, count: 512), at: 2 << 20)
+
+        try await importImage(of: raw, as: format, options, on: disk, times: 1)
     }
 
     @Test("a copy that does not fit is refused, and leaves space for running machines")

@@ -28,7 +28,7 @@ package struct DiskImageTool: Sendable {
         }
     }
 
-    /// Converts one disk image of a package to raw data. Zeros become holes. The caller syncs the draft.
+    /// Converts one disk image of a package to raw data with holes. The caller syncs the draft.
     ///
     /// - Parameters:
     ///   - draft: a file that does not exist yet, or a block device that reads as zeros. After a failure, the file is gone.
@@ -39,8 +39,8 @@ package struct DiskImageTool: Sendable {
         progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError) {
         try await threads.run { (stop) throws(VolumeError) in
-            let file = ForeignBytes(try OpenImage(path, name: member.name), name: member.name)
-            let image = try file.part(at: member.offset, length: member.length, name: member.name)
+            let source = try OpenImage(path, name: member.name)
+            let image = try ForeignBytes(source, name: member.name).part(at: member.offset, length: member.length, name: member.name)
             // An empty disk of a package has no content.
             let isEmpty = member.length == 0
             // The file must still be the one that was inspected.
@@ -48,7 +48,7 @@ package struct DiskImageTool: Sendable {
                 throw image.refusal("has changed since its upload", "Upload the file again.")
             }
             let target = try DraftFile(draft, bytes: Int64(member.size.count) << 20)
-            if !isEmpty {
+            if !isEmpty, try !shareBlocks(of: member, in: source, at: path, with: target, stop) {
                 var progress = ConversionProgress(patience: limits.patience(forDiskOf: member.size.count), report: progress)
                 try sandbox.run(
                     .convert(member, of: path, to: draft, bytesPerSecond: bytesPerSecond),
@@ -76,6 +76,34 @@ package struct DiskImageTool: Sendable {
             }
             target.keep()
         }
+    }
+
+    /// Lets the draft use the blocks that the image already has on the storage, so that no data is read or written.
+    ///
+    /// - Returns: false if the image must be converted. The draft is then still empty.
+    private func shareBlocks(
+        of member: PackageMember, in source: OpenImage, at path: String, with draft: DraftFile, _ stop: StopSign
+    ) throws(VolumeError) -> Bool {
+        guard ImageMap.formats.contains(member.format), draft.mayShareBlocks(of: source) else { return false }
+        let end = ContinuousClock.now + limits.inspection
+        let output: [UInt8]
+        do throws(VolumeError) {
+            output = try sandbox.output(of: .map(member, of: path)) { () throws(VolumeError) in
+                try Self.check(stop, until: end, "read \(PlainText.shown(member.name))")
+            }
+        } catch {
+            // An image in very many fragments has too long a map. If the image is damaged, the conversion reports that.
+            return false
+        }
+        guard let map = ImageMap(output, of: member) else { return false }
+        for extent in map.extents {
+            try stop.check()
+            guard draft.share(extent, of: source) else {
+                try draft.clear()
+                return false
+            }
+        }
+        return true
     }
 
     /// Compares our own reading of an image with that of QEMU.

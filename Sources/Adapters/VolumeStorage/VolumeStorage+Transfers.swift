@@ -15,7 +15,10 @@ extension VolumeStorage {
                 .unknownUpload, "The server is not expecting an upload for task \(job). Look at the task with `ovm task show \(job)`.")
         }
         do throws(StorageStop) {
-            return try await threads.run { (_) throws(StorageStop) in try upload.append(bytes, at: offset) }
+            return try await threads.run { (stop) throws(StorageStop) in
+                try stop.pause(for: self.pace.pause(before: bytes.count, at: WorkWatch.now()))
+                return try upload.append(bytes, at: offset)
+            }
         } catch { throw error.failure }
     }
 

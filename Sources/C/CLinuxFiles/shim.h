@@ -20,6 +20,12 @@
 /* Makes `target` share all blocks of `source`; ioctl_ficlone(2). */
 static inline int ovm_clone_file(int target, int source) { return ioctl(target, FICLONE, source); }
 
+/* Makes a part of `target` share the blocks of a part of `source`; ioctl_ficlonerange(2). */
+static inline int ovm_clone_range(int target, int64_t to, int source, int64_t from, int64_t length) {
+    struct file_clone_range range = {.src_fd = source, .src_offset = from, .src_length = length, .dest_offset = to};
+    return ioctl(target, FICLONERANGE, &range);
+}
+
 /* Copies within the kernel or within the file server; copy_file_range(2). */
 static inline int64_t ovm_copy_file_range(int source, int target, int64_t offset, size_t length) {
     int64_t from = offset, to = offset;

@@ -4,7 +4,7 @@ import Glibc
 /// An uploaded file or logical volume, open for reading.
 final class OpenImage: ByteSource {
     let length: Int64
-    private let descriptor: Int32
+    let descriptor: Int32
 
     init(_ path: String, name: String) throws(VolumeError) {
         // Without O_NONBLOCK the agent would wait for ever if the path were a pipe.

@@ -5,6 +5,7 @@ import Glibc
 /// A new file that another program fills. It is deleted again unless the work succeeds.
 final class DraftFile {
     private let path: String
+    private let bytes: Int64
     private var isOurs: Bool
     /// Negative for a block device.
     private var descriptor: Int32 = -1
@@ -14,6 +15,7 @@ final class DraftFile {
     ///   - bytes: the size of the file. It has no content yet, and takes no space.
     init(_ path: String, bytes: Int64) throws(VolumeError) {
         self.path = path
+        self.bytes = bytes
         isOurs = !Sandbox.isDevice(path)
         guard isOurs else { return }
         let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
@@ -22,12 +24,31 @@ final class DraftFile {
             throw .system("create \(path)", errno)
         }
         descriptor = file
-        guard ftruncate(file, off_t(bytes)) == 0 else { throw .system("create \(path) with \(bytes) bytes", errno) }
+        try clear()
     }
 
     deinit {
         if descriptor >= 0 { close(descriptor) }
         if isOurs { unlink(path) }
+    }
+
+    /// Makes the file one hole of the full size.
+    func clear() throws(VolumeError) {
+        guard ftruncate(descriptor, 0) == 0, ftruncate(descriptor, off_t(bytes)) == 0 else {
+            throw .system("create \(path) with \(bytes) bytes", errno)
+        }
+    }
+
+    /// Whether the file system may let this file share blocks with the image. The test shares nothing: it begins at the image's end.
+    func mayShareBlocks(of image: OpenImage) -> Bool {
+        guard descriptor >= 0 else { return false }
+        // NFS answers EINVAL if the image ends within a block.
+        return ovm_clone_range(descriptor, 0, image.descriptor, image.length, 0) == 0 || errno == EINVAL
+    }
+
+    /// Shares the blocks of one extent. Returns false if the file system refuses, for example because the extent begins within a block.
+    func share(_ extent: ImageMap.Extent, of image: OpenImage) -> Bool {
+        ovm_clone_range(descriptor, extent.diskOffset, image.descriptor, extent.fileOffset, extent.length) == 0
     }
 
     /// Lets the disk write what the program has written so far. Otherwise Linux would collect gigabytes, and then write them at once while

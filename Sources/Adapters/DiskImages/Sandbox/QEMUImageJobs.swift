@@ -11,6 +11,12 @@ extension Sandbox.Job {
             program: qemuImage, package: "qemu-utils", arguments: ["info", "--output=json", address(of: member, in: path)], source: path)
     }
 
+    /// `qemu-img map` for one image of a package.
+    static func map(_ member: PackageMember, of path: String) -> Sandbox.Job {
+        Sandbox.Job(
+            program: qemuImage, package: "qemu-utils", arguments: ["map", "--output=json", address(of: member, in: path)], source: path)
+    }
+
     /// `qemu-img convert` for one image of a package. The draft has its size already, and reads as zeros.
     static func convert(_ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64) -> Sandbox.Job {
         Sandbox.Job(

@@ -1,7 +1,7 @@
 import PoolModel
 import Synchronization
 
-/// Limits the speed of all copies and downloads of this server together.
+/// Limits the speed of all copies, uploads and downloads of this server together.
 final class CopyPace: Sendable {
     private let bytesPerSecond: Int64
     /// The time at which all copied bytes are paid for.
