@@ -244,6 +244,17 @@ def measure(systems, options):
     return rows
 
 
+def measure_other_member(pool, options):
+    """Returns the rate of writes through another member, as a share of that through the master.
+
+    The speed of a computer can change within seconds. So this is the median of many short pairs, and the order within a pair alternates."""
+    shares = []
+    for turn in range(options.repeats * options.seconds):
+        rates = {is_other: run(pool, "put", 64, is_other, 1)["rate"] for is_other in (turn % 2 == 0, turn % 2 == 1)}
+        shares.append(rates[True] / rates[False])
+    return statistics.median(shares)
+
+
 def measure_growth(program, folder, options):
     """Returns the rate of writes with 10,000 machines, as a share of that with 10. Two new pools take turns."""
     pools = []
@@ -296,13 +307,16 @@ def main():
         memory = {system.name: {"mebibytes": [resident_mebibytes(pid) for pid in system.pids()], "writes": int(writes[system.name] * options.repeats)}
                   for system in systems}
         show(rows, memory, options.peers)
+        other = measure_other_member(systems[0], options)
+        print(f"ovm: through another member, {other:.2f} times as many writes as through the master")
         while systems:
             systems.pop().stop()
         growth, simulation = measure_growth(program, folder, options), measure_simulation(program)
         print(f"ovm: with 10,000 machines, {growth:.2f} times as many writes as with 10")
         print(f"ovm simulate, 5 servers: {simulation:.0f} simulated seconds for each second of processor time")
         if options.json:
-            json.dump({"cases": rows, "memory": memory, "growth": growth, "simulation": simulation}, open(options.json, "w"), indent=2)
+            figures = {"cases": rows, "memory": memory, "otherMember": other, "growth": growth, "simulation": simulation}
+            json.dump(figures, open(options.json, "w"), indent=2)
     finally:
         for system in systems:
             system.stop()

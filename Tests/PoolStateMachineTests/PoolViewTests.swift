@@ -9,6 +9,18 @@ struct PoolViewTests {
         PoolView(pool.scene.state, seenBy: pool.scene.state.sight(of: principal))
     }
 
+    @Test("keeps its machines when the state changes, and shares the unchanged ones with it")
+    func keepsMachines() throws {
+        var pool = try TwoGroups(servers: 2)
+        let before = view(pool, of: PoolScene.root)
+
+        try pool.scene.tag(pool.till, "role", "web")
+
+        let after = view(pool, of: PoolScene.root)
+        #expect(before.machine(pool.till)?.tags.count == 0 && after.machine(pool.till)?.tags.count == 1)
+        #expect(try #require(before.storedMachine(pool.probe)) === after.storedMachine(pool.probe))
+    }
+
     @Test("has only the reader's machines, rules, tasks, groups and account, and no join tokens")
     func filters() throws {
         var pool = try TwoGroups(servers: 2)

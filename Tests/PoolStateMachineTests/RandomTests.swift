@@ -83,7 +83,7 @@ struct RandomTests {
     ///
     /// This guarantees that a machine has at most one domain.
     private func expectPlacementsEndByWord(_ before: PoolState, _ after: PoolState, _ entry: PoolEntry, _ comment: Comment) {
-        for (id, machine) in before.machines {
+        for (id, machine) in zip(before.machines.keys, before.machines.values) {
             guard let placement = machine.placement else { continue }
             let now = after.machines[id]?.placement
             if let now, now.server == placement.server, now.epoch == placement.epoch { continue }
@@ -110,7 +110,9 @@ struct RandomTests {
     /// Each change must give the object a new version, because callers depend on versions.
     private func expectNewVersions(_ before: PoolState, _ after: PoolState, _ comment: Comment) {
         let index = after.appliedIndex
-        for (id, machine) in after.machines where machine != before.machines[id] { #expect(machine.changedAt == index, comment) }
+        for (id, machine) in zip(after.machines.keys, after.machines.values) where machine != before.machines[id] {
+            #expect(machine.changedAt == index, comment)
+        }
         for (id, server) in after.servers where server != before.servers[id] { #expect(server.changedAt == index, comment) }
         for (id, task) in after.tasks where task != before.tasks[id] { #expect(task.changedAt == index, comment) }
         for (id, account) in after.accounts where account != before.accounts[id] { #expect(account.changedAt == index, comment) }
@@ -118,7 +120,7 @@ struct RandomTests {
     }
 
     private func expectSound(_ before: PoolState, _ after: PoolState, _ comment: Comment) {
-        for (id, machine) in after.machines {
+        for (id, machine) in zip(after.machines.keys, after.machines.values) {
             #expect(machine.epoch >= before.machines[id]?.epoch ?? .none, comment)
             #expect(after.machine(named: machine.name)?.id == id, comment)
             guard let placement = machine.placement else {

@@ -87,7 +87,8 @@ struct XFSTests {
         }
     }
 
-    @Test("an imported disk shares the blocks of its image, so it takes no space", arguments: [("qcow2", "compat=1.1"), ("vmdk", "compat6")])
+    @Test(
+        "an imported disk shares the blocks of its image, so it takes no space", arguments: [("qcow2", "compat=1.1"), ("vmdk", "compat6")])
     func sharesImage(format: String, options: String) async throws {
         let (disk, folder) = (try SmallXFS(isMounted: true), try TemporaryFolder())
         let raw = folder.path + "/raw"

@@ -4,16 +4,23 @@ package import PoolModel
 
 extension PoolView {
     /// The virtual machines in no order. They are not copied.
-    package var machines: LazyFilterSequence<Dictionary<VirtualMachineID, VirtualMachine>.Values> {
-        state.machines.values.lazy.filter { [sight] in sight.sees($0) }
+    package var storedMachines: [StoredMachine] {
+        isComplete ? Array(state.machines.stored) : state.machines.stored.filter { sight.sees($0) }
     }
 
-    package var machineCount: Int { isComplete ? state.machines.count : machines.count { _ in true } }
+    /// The virtual machines in no order. Each one is copied when it is read.
+    package var machines: LazyMapSequence<[StoredMachine], VirtualMachine> { storedMachines.lazy.map(\.machine) }
 
-    package var tagCount: Int { isComplete ? state.machines.tagCount : machines.reduce(0) { $0 + $1.tags.count } }
+    package var machineCount: Int { isComplete ? state.machines.count : storedMachines.count }
+
+    package var tagCount: Int { isComplete ? state.machines.tagCount : storedMachines.reduce(0) { $0 + $1.machine.tags.count } }
 
     /// The virtual machines by name.
-    package var machinesInOrder: [VirtualMachine] { machines.sorted { $0.name < $1.name } }
+    package var machinesInOrder: [VirtualMachine] { storedMachines.sorted { $0.machine.name < $1.machine.name }.map(\.machine) }
+
+    package func storedMachine(_ id: VirtualMachineID) -> StoredMachine? {
+        state.machines.stored(id).flatMap { sight.sees($0) ? $0 : nil }
+    }
 
     package func machine(_ id: VirtualMachineID) -> VirtualMachine? { seen(state.machines[id]) }
     package func machine(named name: VirtualMachineName) -> VirtualMachine? { seen(state.machine(named: name)) }
@@ -123,13 +130,16 @@ extension PoolView {
 extension PoolState {
     /// A tag as a reader sees it, with the version of its machine.
     package func tag(_ key: TagKey, of name: VirtualMachineName, seenBy sight: Sight) -> (value: String, version: LogIndex)? {
-        guard let machine = machine(named: name), sight.sees(machine), let value = machine.tags[key] else { return nil }
-        return (value, machine.changedAt)
+        guard let stored = stored(name, seenBy: sight), let value = stored.machine.tags[key] else { return nil }
+        return (value, stored.machine.changedAt)
     }
 
     /// The version of a machine. Nil if the reader does not see the machine.
     package func version(of name: VirtualMachineName, seenBy sight: Sight) -> LogIndex? {
-        guard let machine = machine(named: name), sight.sees(machine) else { return nil }
-        return machine.changedAt
+        stored(name, seenBy: sight)?.machine.changedAt
+    }
+
+    private func stored(_ name: VirtualMachineName, seenBy sight: Sight) -> StoredMachine? {
+        machines.named(name).flatMap { machines.stored($0) }.flatMap { sight.sees($0) ? $0 : nil }
     }
 }

@@ -10,6 +10,8 @@ package enum Sight: Hashable, Sendable {
 
     package func sees(_ machine: VirtualMachine) -> Bool { sees(owner: machine.owner, group: machine.group) }
 
+    func sees(_ stored: StoredMachine) -> Bool { sees(owner: stored.machine.owner, group: stored.machine.group) }
+
     /// Whether a volume is visible. All accounts see an approved one.
     package func sees(_ volume: Volume) -> Bool {
         sees(volume.owners) || volume.isApproved && self != .nothing

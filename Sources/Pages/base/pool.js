@@ -1,5 +1,5 @@
 // What the pages know about the pool. Every screen draws from a PoolView: the live one, or one of an earlier moment.
-import { createContext, useContext, useEffect, useState } from "./preact.js";
+import { createContext, useContext, useLayoutEffect, useState } from "./preact.js";
 import { Census } from "./census.js";
 import { firstMachines } from "./first.js";
 import { openStream } from "./stream.js";
@@ -147,7 +147,8 @@ export function usePool() {
 /** Draws the component again after each change of a view. */
 export function useChanges(view) {
   const [, draw] = useState(0);
-  useEffect(() => view.subscribe(() => draw((count) => count + 1)), [view]);
+  // An effect after the picture would miss the changes until then.
+  useLayoutEffect(() => view.subscribe(() => draw((count) => count + 1)), [view]);
 }
 
 /** Waits until the stream has the result of a request, so that the next screen can show it. */

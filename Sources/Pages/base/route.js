@@ -4,6 +4,22 @@ import { useEffect, useState } from "./preact.js";
 const listeners = new Set();
 const changed = () => listeners.forEach((listener) => listener());
 
+/** The address bar follows a slider after it has rested for this time. Browsers are slow to change the address, and refuse to do it often. */
+const ADDRESS_DELAY = 250;
+/** The query that the screen shows and the address bar does not show yet, with the timer that ends the wait. */
+let delayed;
+const readQuery = () => new URLSearchParams(delayed?.query ?? location.search);
+
+function dropDelayed() {
+  clearTimeout(delayed?.timer);
+  delayed = undefined;
+}
+
+function writeAddress(query, isReplacing = true) {
+  dropDelayed();
+  history[isReplacing ? "replaceState" : "pushState"](history.state, "", `${location.pathname}${query.size ? `?${query}` : ""}`);
+}
+
 /** The present screen: `path` without /ui, as a list of its parts, and `query`. */
 export function readRoute() {
   const path = location.pathname
@@ -11,7 +27,7 @@ export function readRoute() {
     .split("/")
     .filter(Boolean)
     .map(decodeURIComponent);
-  return { path, query: new URLSearchParams(location.search), key: location.pathname };
+  return { path, query: readQuery(), key: location.pathname };
 }
 
 export function useRoute() {
@@ -26,8 +42,9 @@ export function useRoute() {
 
 /** Opens another screen. The moment in time stays the same. */
 export function go(address, { isReplacing = false } = {}) {
+  if (delayed) writeAddress(delayed.query);
   const target = new URL(address, location.href);
-  const at = new URLSearchParams(location.search).get("at");
+  const at = readQuery().get("at");
   if (at && !target.searchParams.has("at")) target.searchParams.set("at", at);
   if (target.searchParams.get("at") === "") target.searchParams.delete("at");
   // Each change of the history takes the browser some milliseconds.
@@ -40,15 +57,13 @@ export function go(address, { isReplacing = false } = {}) {
   if (isNewScreen) requestAnimationFrame(() => window.scrollTo(0, 0));
 }
 
-/** Changes parts of the query. An empty value removes its part. */
-export function setQuery(changes, { isReplacing = true } = {}) {
-  const query = new URLSearchParams(location.search);
+/** Changes parts of the query. An empty value removes its part. `isSliding`: more changes will follow at once. */
+export function setQuery(changes, { isReplacing = true, isSliding = false } = {}) {
+  const query = readQuery();
   for (const [name, value] of Object.entries(changes)) value ? query.set(name, value) : query.delete(name);
-  history[isReplacing ? "replaceState" : "pushState"](
-    history.state,
-    "",
-    `${location.pathname}${query.size ? `?${query}` : ""}`,
-  );
+  dropDelayed();
+  if (isSliding) delayed = { query, timer: setTimeout(() => writeAddress(query), ADDRESS_DELAY) };
+  else writeAddress(query, isReplacing);
   changed();
 }
 
@@ -67,6 +82,7 @@ document.addEventListener("click", (event) => {
 // The browser would restore the position before the rows are drawn.
 history.scrollRestoration = "manual";
 window.addEventListener("popstate", (event) => {
+  dropDelayed();
   document.activeElement?.blur();
   changed();
   const scroll = event.state?.scroll ?? 0;

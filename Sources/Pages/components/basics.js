@@ -217,8 +217,10 @@ export function useReading(read, question, version = 0) {
 }
 
 /** Loads the style sheet of a library while the component is there. */
-export function useStyleSheet(href) {
-  useEffect(() => {
+export function useStyleSheet(file) {
+  useLayoutEffect(() => {
+    // With the digest in its address, the browser has the file in its cache.
+    const href = new URL(`../parts/${file}`, import.meta.url);
     const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href });
     document.head.append(link);
     return () => link.remove();

@@ -21,7 +21,7 @@ const spareTime = () =>
 /** Draws the answer `{ times: [seconds], processors: [0…1], memory: [0…1] }`. */
 function Chart({ usage }) {
   const place = useRef();
-  useStyleSheet("/ui/assets/parts/uplot.css");
+  useStyleSheet("uplot.css");
   useEffect(() => {
     let chart;
     const scheme = window.matchMedia("(prefers-color-scheme: dark)");

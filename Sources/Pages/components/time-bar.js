@@ -13,7 +13,7 @@ export function TimeBar() {
   if (!at) return null;
   const first = view.firstIndex ?? 1;
   const isShown = view.isPast && view.index === at;
-  const move = (index) => setQuery({ at: String(Math.max(first, Math.min(now.index, index))) });
+  const move = (index, options) => setQuery({ at: String(Math.max(first, Math.min(now.index, index))) }, options);
   return html`
     <section class="time-bar" aria-label="Moment in time" aria-busy=${!isShown}>
       <${Icon} name="history" />
@@ -31,7 +31,7 @@ export function TimeBar() {
         value=${at}
         aria-label="Entry of the log"
         aria-valuetext=${view.time ? fullMoment(view.time) : undefined}
-        onInput=${(event) => move(Number(event.target.value))}
+        onInput=${(event) => move(Number(event.target.value), { isSliding: true })}
       />
       <${IconButton} icon="right" label="One entry later" onClick=${() => move(at + 1)} />
       <${Button} kind="primary" onClick=${() => setQuery({ at: "" })}>

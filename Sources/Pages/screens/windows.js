@@ -1,5 +1,5 @@
 // The console and the display of a machine, in the full window. Both connect again by themselves, for example after a migration.
-import { html, useEffect, useRef, useState } from "../base/preact.js";
+import { html, useEffect, useLayoutEffect, useRef, useState } from "../base/preact.js";
 import { adoptStyles } from "../base/adopted-styles.js";
 import { get, part } from "../base/api.js";
 import { usePool } from "../base/pool.js";
@@ -56,8 +56,8 @@ export function ConsoleScreen({ name }) {
   const connection = useRef({});
   const [state, report] = useState("Connecting …");
   const [isTyping, type] = useState(false);
-  useStyleSheet("/ui/assets/parts/xterm.css");
-  useEffect(() => {
+  useStyleSheet("xterm.css");
+  useLayoutEffect(() => {
     const own = connection.current;
     own.isOpen = true;
     const release = adoptStyles();

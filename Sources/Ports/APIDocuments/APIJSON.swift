@@ -6,7 +6,10 @@ package enum APIJSON {
     package static func bytes(of document: some Encodable) throws -> [UInt8] {
         // Clients ask for tags so often that the encoder would take too long.
         if let tag = document as? TagDocument { return tag.json }
-        return [UInt8](try encode(document))
+        guard let handwritten = document as? any HandwrittenJSON else { return [UInt8](try encode(document)) }
+        var json: [UInt8] = []
+        try JSONObjectText.append(to: &json, handwritten.writeMembers)
+        return json
     }
 
     /// Encodes a document. The keys are sorted, so equal documents have equal bytes.

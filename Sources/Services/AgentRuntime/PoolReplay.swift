@@ -101,16 +101,25 @@ package actor PoolReplay: PoolArchive {
         let last = replay.last
         let count = last.number - replay.state.appliedIndex.number
         guard count <= mostEntries else { return .failure(.tooLong(entries: count, most: mostEntries)) }
-        while replay.state.appliedIndex < last {
+        var entries = try await read(after: replay.state.appliedIndex, through: last).get()
+        while let newest = entries.last?.index {
             // The client has disconnected.
             guard !Task.isCancelled else { return .failure(.busy) }
-            let entries = try await past.pastEntries(after: replay.state.appliedIndex, through: last)
+            // Reading and decoding take as long as applying, so both run at the same time.
+            async let following = read(after: newest, through: last)
             for entry in entries {
                 guard entry.index == replay.state.appliedIndex.next else { return .failure(Self.broken) }
                 replay.apply(entry)
             }
+            entries = try await following.get()
         }
-        return .success(replay)
+        return replay.state.appliedIndex == last ? .success(replay) : .failure(Self.broken)
+    }
+
+    /// Reads the next entries. There are none after `last`.
+    private nonisolated func read(after index: LogIndex, through last: LogIndex) async -> Result<[RaftEntry], PastError> {
+        guard index < last else { return .success([]) }
+        do throws(PastError) { return .success(try await past.pastEntries(after: index, through: last)) } catch { return .failure(error) }
     }
 
     private static let broken = ArchiveRefusal.unreadable(

@@ -15,8 +15,8 @@ struct RestoredState: Sendable {
 /// The states of the latest replays. People move through the history in small steps, and read each state in several pages.
 struct RestoredStates: Sendable {
     /// A replay also keeps the states that are so many entries before its end, because no replay can go backwards.
-    static let checkpointDistances: [UInt64] = [256, 1_024, 4_096]
-    private static let checkpointLimit = 3
+    static let checkpointDistances: [UInt64] = [256, 1_024, 2_048, 4_096, 8_192]
+    private static let checkpointLimit = 5
     private static let resultLimit = 2
     /// From a state that is more entries away, the replay may take longer than from a snapshot.
     private static let distanceLimit: UInt64 = 8_192

@@ -74,9 +74,9 @@ struct LiveDocuments: Sendable {
     /// Returns the volumes whose documents name a changed machine.
     private mutating func updateMachines(_ state: PoolView, _ turn: LiveTurn, isReview: Bool, isElsewhere: Bool) -> Set<VolumeID> {
         let former = machines.renew(
-            state.machines, turn,
-            suspecting: { isElsewhere || isReview && $0.awaitedStart != nil && $0.placement == nil },
-            { MachineDocument($0, state, isComplete: false) })
+            state.storedMachines, turn,
+            suspecting: { isElsewhere || isReview && $0.machine.awaitedStart != nil && $0.machine.placement == nil },
+            { MachineDocument($0.machine, state, isComplete: false) })
         guard turn.former != nil, let present = machines.changes(after: turn.version - 1) else { return [] }
         var paths: Set<String> = []
         for document in former + present.documents {
@@ -127,7 +127,7 @@ struct LiveSurroundings: Equatable, Sendable {
 
     init(_ state: PoolView) {
         self.init(withoutOwners: state)
-        for owner in state.machines.compactMap(\.owner) { add(owner, state) }
+        for owner in state.storedMachines.compactMap(\.machine.owner) { add(owner, state) }
         for owner in state.volumes.compactMap(\.owner) { add(owner, state) }
     }
 

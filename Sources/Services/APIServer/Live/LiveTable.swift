@@ -1,4 +1,5 @@
 import PoolModel
+import PoolStateMachine
 
 /// An object of the pool that records the index of its last change.
 protocol VersionedObject {
@@ -7,7 +8,11 @@ protocol VersionedObject {
     var changedAt: LogIndex { get }
 }
 
-extension VirtualMachine: VersionedObject { var documentNumber: UInt64 { id.number } }
+extension StoredMachine: VersionedObject {
+    var documentNumber: UInt64 { machine.id.number }
+    var changedAt: LogIndex { machine.changedAt }
+}
+
 extension Server: VersionedObject { var documentNumber: UInt64 { id.number } }
 extension PoolTask: VersionedObject { var documentNumber: UInt64 { id.number } }
 extension Rule: VersionedObject { var documentNumber: UInt64 { id.number } }
@@ -49,7 +54,7 @@ struct LiveTable<Document: Encodable & Equatable & Sendable>: Sendable {
     /// The journal has at least this many steps, and at most twice as many.
     private static var journalSteps: Int { 32_768 }
 
-    func contains(_ number: UInt64) -> Bool { entries[number] != nil }
+    func contains(_ number: UInt64) -> Bool { entries.keys.contains(number) }
 
     /// Creates the documents of the objects that may have changed, and drops those of objects that are gone.
     ///
@@ -68,7 +73,7 @@ struct LiveTable<Document: Encodable & Equatable & Sendable>: Sendable {
             count += 1
             let number = object.documentNumber
             // An old object can be new here, because its reader may now see the machine to which it belongs.
-            if let former = turn.former, object.changedAt <= former, entries[number] != nil, !isSuspect(object) { continue }
+            if let former = turn.former, object.changedAt <= former, entries.keys.contains(number), !isSuspect(object) { continue }
             let document = document(object)
             let known = entries[number]?.document
             guard known != document else { continue }

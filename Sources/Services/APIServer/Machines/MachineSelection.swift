@@ -27,17 +27,17 @@ struct MachineSelection: Sendable {
     }
 
     /// Returns the selected machines, in no particular order.
-    func machines(of state: PoolView) throws(APIRefusal) -> [VirtualMachine] {
-        guard let server else { return state.machines.filter { includes($0) } }
+    func machines(of state: PoolView) throws(APIRefusal) -> [StoredMachine] {
+        guard let server else { return state.storedMachines.filter { includes($0) } }
         let id = try state.server(atPath: server.text).id
-        return state.machines(on: id).filter { includes($0) }
+        return state.machines(on: id).compactMap { state.storedMachine($0.id) }.filter { includes($0) }
     }
 
-    private func includes(_ machine: VirtualMachine) -> Bool {
-        if let pattern, !pattern.matches(machine.name.text) { return false }
-        if let status, machine.status != status { return false }
+    private func includes(_ stored: StoredMachine) -> Bool {
+        if let pattern, !pattern.matches(stored.machine.name.text) { return false }
+        if let status, stored.status != status { return false }
         guard let tag else { return true }
-        guard let value = machine.tags[tag.key] else { return false }
+        guard let value = stored.machine.tags[tag.key] else { return false }
         return tag.value == nil || tag.value == value
     }
 }

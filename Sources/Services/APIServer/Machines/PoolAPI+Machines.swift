@@ -10,8 +10,8 @@ extension PoolAPI {
         let page = try ListPage(request, expected: "a virtual machine's name") { VirtualMachineName($0) }
         let selection = try MachineSelection(request)
         return try await answerAside(request) { state, _ throws(APIRefusal) in
-            let (machines, next) = page.cut(try selection.machines(of: state)) { $0.name }
-            return MachineListDocument(machines: machines.map { MachineDocument($0, state, isComplete: false) }, next: next?.text)
+            let (machines, next) = page.cut(try selection.machines(of: state)) { $0.machine.name }
+            return MachineListDocument(machines: machines.map { MachineDocument($0.machine, state, isComplete: false) }, next: next?.text)
         }
     }
 

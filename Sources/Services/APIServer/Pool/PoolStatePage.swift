@@ -163,7 +163,7 @@ private struct PoolStateParts {
 
     private static func size(of document: some Encodable) throws(APIRefusal) -> Int {
         do {
-            return try APIJSON.encode(document).count
+            return try APIJSON.bytes(of: document).count
         } catch {
             // This cannot happen, because our own documents can always be encoded.
             throw APIRefusal(
@@ -193,7 +193,7 @@ extension PoolStateDocument {
 /// The virtual machines that differ between two states. Either state can be the older one.
 private struct MachineChanges {
     /// Ordered by name.
-    private(set) var changed: [VirtualMachine] = []
+    let changed: [VirtualMachine]
     let gone: [VirtualMachineID]
 
     init(from base: PoolView, to state: PoolView) {
@@ -206,21 +206,18 @@ private struct MachineChanges {
             renamed[owner] = differs
             return differs
         }
-        var common = 0
-        for machine in state.machines {
-            guard let former = base.machine(machine.id) else {
-                changed.append(machine)
-                continue
-            }
-            common += 1
-            if former.changedAt == machine.changedAt {
-                guard isElsewhere || machine.awaitedStart != nil || machine.owner.map(isRenamed) == true,
-                    MachineDocument(former, base, isComplete: false) != MachineDocument(machine, state, isComplete: false)
-                else { continue }
-            }
-            changed.append(machine)
+        func differs(_ stored: StoredMachine, from former: StoredMachine) -> Bool {
+            guard former.changedAt == stored.changedAt else { return true }
+            guard isElsewhere || stored.machine.awaitedStart != nil || stored.machine.owner.map(isRenamed) == true else { return false }
+            return MachineDocument(former.machine, base, isComplete: false) != MachineDocument(stored.machine, state, isComplete: false)
         }
-        changed.sort { $0.name < $1.name }
-        gone = common == base.machineCount ? [] : base.machines.map(\.id).filter { state.machine($0) == nil }.sorted()
+        var common = 0
+        let found = state.storedMachines.filter { stored in
+            guard let former = base.storedMachine(stored.machine.id) else { return true }
+            common += 1
+            return differs(stored, from: former)
+        }
+        changed = found.sorted { $0.machine.name < $1.machine.name }.map(\.machine)
+        gone = common == base.machineCount ? [] : base.storedMachines.map(\.machine.id).filter { state.storedMachine($0) == nil }.sorted()
     }
 }

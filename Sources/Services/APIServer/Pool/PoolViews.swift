@@ -37,9 +37,7 @@ extension PoolDocument {
 
     init(_ state: PoolView, _ pool: PoolSummary) {
         let servers = state.activeServers
-        let machines = state.machines.reduce(into: [String: Int]()) { counts, machine in
-            counts[machine.status.rawValue, default: 0] += 1
-        }
+        let machines = state.storedMachines.reduce(into: [MachineStatus: Int]()) { $0[$1.status, default: 0] += 1 }
         let obstacles = servers.sorted { $0.name < $1.name }.compactMap { server -> String? in
             switch ServerStatusWord(server) {
             case .blocked: state.obstacle(of: server)
@@ -55,7 +53,8 @@ extension PoolDocument {
             servers: ServerCountsDocument(
                 total: servers.count, reachable: servers.count { $0.isSessionOpen && $0.isReachable },
                 inMaintenance: servers.count { $0.isInMaintenance }),
-            machines: MachineCountsDocument(total: state.machineCount, byStatus: machines),
+            machines: MachineCountsDocument(
+                total: state.machineCount, byStatus: Dictionary(uniqueKeysWithValues: machines.map { ($0.rawValue, $1) })),
             capacity: usable.reduce(.none) { $0 + ResourcesDocument(capacityOf: $1, overcommitRatio: state.overcommitRatio) },
             free: usable.reduce(.none) { $0 + ResourcesDocument(freeOn: $1, state) }, obstacles: obstacles.isEmpty ? nil : obstacles)
     }
