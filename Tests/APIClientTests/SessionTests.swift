@@ -119,7 +119,7 @@ struct SessionTests {
         try await mail.close()
         let closed = await message(peers.address)
 
-        #expect(wrong == [peers.address, plain].map { "\($0) does not answer like the API of an ovm server. \(Self.cure)" })
+        #expect(wrong == [peers.address, plain].map { "\($0) answers, but is not the API of an ovm server. \(Self.cure)" })
         #expect(closed?.hasPrefix("\(peers.address) cannot be reached: Connection refused. Check the address and the port") == true)
     }
 

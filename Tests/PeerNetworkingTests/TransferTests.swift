@@ -117,7 +117,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
                 try await group.waitForAll()
             }
             #expect(finished.value == 1)
-            #expect(await failure { try await near.write([1]) } == "The transfer has ended.")
+            #expect(await failure { try await near.write([1]) } == "No more data can be sent, because the transfer is already closed.")
             near.close(nil)
             far.close(nil)
             try await eventually("the connection stays open") { await scene.receiving.transfers == 0 }
@@ -183,8 +183,8 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let sender = await failure { try await scene.sending.network.openTransfer(there) }
             let receiver = await failure { try await scene.receiving.network.awaitTransfer(here) }
 
-            #expect(sender == "Server server2 ended the transfer: The target server was not ready for this domain within 0 s.")
-            #expect(receiver == "Server server1 did not start to send the domain within 0 s.")
+            #expect(sender == "Server server2 ended the transfer: The target server was not ready for the migration within 0 s.")
+            #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)
             #expect(await scene.receiving.awaitedTransfers == 0)
             try await scene.sending.reaches(scene.receiving)
@@ -293,7 +293,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let (near, far) = try await scene.way()
             let (end, frame) = try await scene.answer(to: 1)
 
-            #expect(frame == .transferEnd(TransferFailure("The target server already has a connection for this domain.")))
+            #expect(frame == .transferEnd(TransferFailure("The target server already has a connection for this migration.")))
             try await eventually("the connection stays open") { end.isClosed }
             try await near.write([5])
             #expect(try await far.read() == [5])
@@ -304,7 +304,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             try await eventually("no call") { await scene.receiving.waitingCalls == 1 }
             #expect(
                 try await scene.answer(to: 1, machine: 8).frame
-                    == .transferEnd(TransferFailure("The target server already has a connection for this domain.")))
+                    == .transferEnd(TransferFailure("The target server already has a connection for this migration.")))
             #expect(await scene.receiving.waitingCalls == 1)
         }
     }
@@ -313,7 +313,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
     func refusesTheWrongOne() async throws {
         try await Scene.with { scene in
             let refusal = PeerFrame.transferEnd(
-                TransferFailure("The target server expects this domain to arrive from a different source server."))
+                TransferFailure("The target server expects this virtual machine from a different source server."))
             let (there, here) = (try Scene.transfer(with: 2), try Scene.transfer(with: 1))
             let early = try await scene.intruder(3)
             try early.send(scene.call(as: 3))

@@ -144,7 +144,7 @@ struct MachineVolumeTests {
         #expect(
             Self.message(refused) == """
                 No server is large enough: the machine needs 9000 MiB of memory, but the largest server has 8000 MiB. Create virtual \
-                machine now with at most `--memory 8000M`, or without `--start`.
+                machine now with `--memory 8000M` or less, or without `--start`.
                 """)
         let smaller = "Make the virtual machine smaller: `ovm vm set later --memory 8000M`."
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")

@@ -115,7 +115,8 @@ struct OperationTableTests {
                 expectRefused(outcome, .machineStateForbids)
                 guard case .refused(let refusal) = outcome else { continue }
                 let words = try #require(Self.participles[operation])
-                #expect(refusal.message.contains("cannot be \(words): it is \(row.status.rawValue)"), "\(refusal.message)")
+                let verb = row.status == .error ? "has the status" : "is"
+                #expect(refusal.message.contains("cannot be \(words): it \(verb) \(row.status.rawValue)"), "\(refusal.message)")
                 #expect(attempt.state.machines[id] == scene.state.machines[id])
             }
             #expect(attempt.state.inconsistency == nil)

@@ -113,6 +113,6 @@ struct RepositoryTests {
         let events = pool.scene.state.events.events.dropFirst(before)
         #expect(events.allSatisfy { $0.kind == PoolEventKind.repositoryFilling.rawValue })
         let expected = ["is 81 % full", "is 91 % full", "has enough space again. It is 40 % full"]
-        #expect(events.map { String($0.text.prefix { $0 != ":" }) } == expected.map { "Repository main \($0)" })
+        #expect(events.map { String($0.text.prefix { $0 != "(" }) } == expected.map { "Repository main \($0) " })
     }
 }

@@ -18,7 +18,7 @@ package final class SQLiteDatabase: @unchecked Sendable {
     package init(path: String) throws {
         var opened: OpaquePointer?
         let code = sqlite3_open_v2(path, &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nil)
-        guard let opened else { throw SQLiteError(code: code, message: "SQLite has no memory") }
+        guard let opened else { throw SQLiteError(code: code, message: "SQLite ran out of memory") }
         handle = opened
         guard code == SQLITE_OK else { throw lastError(code) }
         sqlite3_extended_result_codes(handle, 1)

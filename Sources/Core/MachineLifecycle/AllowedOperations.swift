@@ -93,12 +93,15 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(operation.participle): it is \(status.rawValue)\(place). \
+            Virtual machine \(name) cannot be \(operation.participle): it \(status.predicate)\(place). \
             \(remedy(for: operation, server))
             """)
     }
 
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {
+        if operation == .rename || operation == .delete, step(towards: operation) == .stop {
+            return "Stop the machine first: `ovm vm stop \(name)`."
+        }
         if let step = step(towards: operation) { return "The machine can be \(step.participle): `ovm vm \(step.rawValue) \(name)`." }
         if status == .unknown, let server {
             return server.isHeard ? "Check the machine's server first: `ovm server show \(server.name)`." : server.cureOfSilence

@@ -44,8 +44,8 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            \(operation.subject) of virtual machine \(name) cannot change its CD while the machine runs, because the machine is not HVM. \
-            Stop the virtual machine first (`ovm vm stop \(name)`), or detach the drive and attach another one.
+            The CD in drive \(operation.device) of virtual machine \(name) cannot be changed while the machine runs, because the machine \
+            is not HVM. Stop the virtual machine first (`ovm vm stop \(name)`), or detach the drive and attach another one.
             """)
     }
 

@@ -51,7 +51,7 @@ package struct MachineStep: Sendable {
         guard present != shown else { return }
         shown = present
         guard isNoted else { return }
-        note(.machineStatus, "Virtual machine \(machine.name) is \(present.status.rawValue).\(cause.isEmpty ? "" : " \(cause)")")
+        note(.machineStatus, "Virtual machine \(machine.name) \(present.status.predicate).\(cause.isEmpty ? "" : " \(cause)")")
     }
 
     // MARK: Orders and their tasks
@@ -133,6 +133,11 @@ package struct MachineStep: Sendable {
         machine.awaitedStart = nil
         return wasUnknown && server.isHeard
     }
+}
+
+extension MachineStatus {
+    /// The status as a part of a sentence. "Is Error" would not be English.
+    var predicate: String { self == .error ? "has the status \(rawValue)" : "is \(rawValue)" }
 }
 
 extension PoolTaskKind {

@@ -19,8 +19,8 @@ extension VirtualMachine {
             throw Refused(
                 .machineStateForbids,
                 """
-                Other servers still have \(leftovers.count) copies of virtual machine \(name) from earlier migrations. Start the agents on \
-                those servers, wait until they have deleted the copies, then try again.
+                Virtual machine \(name) cannot migrate: other servers have not yet deleted the leftovers of \(leftovers.count) earlier \
+                migrations. Start the agents on those servers, wait until they have deleted the leftovers, then try again.
                 """)
         }
     }
@@ -151,11 +151,12 @@ extension MachineStep {
         abandonCopy()
         endTask(state, cause: cause)
         machine.placement?.domain = .halted
-        note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) failed: \(cause)")
+        let end = state == .cancelled ? "did not finish" : "failed"
+        note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) \(end): \(cause)")
         guard machine.status == .migrating else { return }
         // The guest may still be suspended for the last part of the transfer. Its server reports when it runs again.
         explain(
-            "The guest is resuming on server \(server.name), because the migration to server \(target) failed: \(cause)", isNoted: false)
+            "The guest is resuming on server \(server.name), because the migration to server \(target) \(end): \(cause)", isNoted: false)
     }
 
     /// Marks the target's copy of the guest as a leftover, so that the target deletes it.

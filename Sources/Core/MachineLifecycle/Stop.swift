@@ -25,7 +25,7 @@ extension VirtualMachine {
             if case .stop(let present, _)? = placement.order?.action, present.covers(manner), let same = self.task { return (step, same) }
             step.giveUpMigration(.cancelled, cause: "A request to stop the virtual machine cancelled the migration.")
             step.order(.stop(manner, image: image), .stop, task, doing: "stopping the virtual machine", done: "stopped")
-            step.note(.machineStopping, "Virtual machine \(name) will be stopped\(manner.words) on server \(step.server.name).")
+            step.note(.machineStopping, "Virtual machine \(name) will be stopped\(manner.words(on: step.server.name)).")
         }
         return (step, task)
     }
@@ -33,7 +33,7 @@ extension VirtualMachine {
     package func reboot(_ manner: EndManner, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         step.order(.reboot(manner), .reboot, task, doing: "rebooting the virtual machine", done: "rebooted")
-        step.note(.machineRebooting, "Virtual machine \(name) will be rebooted\(manner.words) on server \(step.server.name).")
+        step.note(.machineRebooting, "Virtual machine \(name) will be rebooted\(manner.words(on: step.server.name)).")
         return step
     }
 
@@ -62,7 +62,7 @@ extension VirtualMachine {
     package func leaveImage(_ event: String, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
-        step.forget(image, "Server \(servers[image.server].name) \(event), so the unused file remains there.")
+        step.forget(image, "Server \(servers[image.server].name) \(event), so the unused file was not deleted.")
         return step
     }
 
@@ -98,7 +98,7 @@ extension MachineStep {
     mutating func discard(_ image: SuspendedImage, _ task: TaskID) {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
-        guard server.isHeard else { return forget(image, "Server \(server.name) is unreachable, so the unused file remains there.") }
+        guard server.isHeard else { return forget(image, "Server \(server.name) is unreachable, so the unused file was not deleted.") }
         explain("Server \(server.name) is deleting the memory image.")
     }
 
@@ -129,11 +129,12 @@ extension EndManner {
     fileprivate func covers(_ new: EndManner) -> Bool { self == new || self == .destroy && new == .ask }
 
     /// The manner after "will be stopped".
-    fileprivate var words: String {
+    fileprivate func words(on server: String) -> String {
         switch self {
-        case .ask: ""
-        case .destroy: " by force"
-        case .askThenDestroy(let patience): " (by force if it has not shut down after \(patience.components.seconds) s)"
+        case .ask: " on server \(server)"
+        case .destroy: " by force on server \(server)"
+        case .askThenDestroy(let patience):
+            " on server \(server). If the guest has not shut down after \(patience.components.seconds) s, its domain will be destroyed"
         }
     }
 }

@@ -11,7 +11,7 @@ extension PoolState {
 
     func checkIsNew(_ digest: SHA256Digest) throws(Refused) {
         guard accountsByToken[digest] == nil else {
-            throw Refused(.accountTokenTaken, "An account already has this token. Create a new one.")
+            throw Refused(.accountTokenTaken, "An account already has this token. Create a new token.")
         }
     }
 
@@ -39,7 +39,7 @@ extension PoolState {
         try checkIsNew(new.digest)
         try check(lifetime: new.lifetimeMilliseconds, of: "A token")
         guard new.label.utf8.count <= PoolLimits.tokenLabelBytes else {
-            throw Refused(.invalidValue, "The label is longer than \(PoolLimits.tokenLabelBytes) bytes. Make it shorter.")
+            throw Refused(.invalidValue, "The token's label is longer than \(PoolLimits.tokenLabelBytes) bytes. Make it shorter.")
         }
         guard !new.isSession || new.lifetimeMilliseconds != nil else {
             throw Refused(.invalidValue, "A login session needs a lifetime. Choose how long the session is valid.")
@@ -96,6 +96,7 @@ extension PoolState {
 
     private func checkIsActive(_ account: Account) throws(Refused) {
         guard account.hasExpired(at: poolTime) else { return }
-        throw Refused(.accountExpired, "Account \(account.name) has expired. Extend it first: `ovm account set NAME --expires 90d`.")
+        throw Refused(
+            .accountExpired, "Account \(account.name) has expired. Extend it first: `ovm account set \(account.name) --expires 90d`.")
     }
 }

@@ -20,7 +20,7 @@ extension PoolState {
             throw Refused(
                 .accountNameTaken,
                 """
-                There is an account named \(definition.name). Choose another name, or revoke that account first: \
+                There is already an account named \(definition.name). Choose another name, or revoke that account first: \
                 `ovm account revoke \(definition.name)`.
                 """)
         }
@@ -135,9 +135,10 @@ extension PoolState {
         changed.role = role
         changed.seesWholePool = seesWholePool
         let part = role == .viewer ? (seesWholePool ? " for the whole pool" : " for its groups") : ""
+        let previous = role == account.role ? "" : " The previous role was \(account.role.word)."
         try change(
             changed, .accountChanged,
-            "Account \(account.name) now has the role \(role.word)\(part). The previous role was \(account.role.word).", entry)
+            "Account \(account.name) now has the role \(role.word)\(part).\(previous)", entry)
         if role != .administrator { forgetJoinTokens(of: account) }
     }
 
@@ -210,7 +211,7 @@ extension PoolState {
 
     func check(lifetime: Int64?, of subject: String) throws(Refused) {
         guard let lifetime, !PoolLimits.accountLifetimeMilliseconds.contains(lifetime) else { return }
-        throw Refused(.invalidValue, "\(subject) cannot be valid for \(lifetime) ms. Choose 1 minute to 3,650 days.")
+        throw Refused(.invalidValue, "\(subject) must be valid for 1 minute to 3,650 days. Choose a lifetime in this range.")
     }
 
     func expiry(after lifetime: Int64?) -> Expiry? {

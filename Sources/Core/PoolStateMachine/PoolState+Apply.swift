@@ -136,8 +136,8 @@ extension PoolState {
                 PoolRefusal(
                     .alreadyAnswered,
                     """
-                    This command arrived too late, so the pool ignored it. The change may already have been made by an earlier copy of the \
-                    command. Check whether the change was made. If not, try again.
+                    This command arrived too late, so the pool ignored it. An earlier attempt may already have made the change. Check \
+                    whether the change was made. If not, try again.
                     """))
         }
         // Limits the step, so that one entry cannot use up the numbers of a member.

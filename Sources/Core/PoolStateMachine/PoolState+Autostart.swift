@@ -78,7 +78,7 @@ extension PoolState {
         guard definition.startsWhenReady, let excess = excess(of: definition.requirements) else { return }
         throw Refused(
             .noServerFits,
-            "\(excess.cause) Create virtual machine \(definition.name) with at most `\(excess.option)`, or without `--start`.")
+            "\(excess.cause) Create virtual machine \(definition.name) with `\(excess.option)` or less, or without `--start`.")
     }
 
     /// The reason why a disk keeps the machine from its start, wherever it is. Nil if all of its volumes are complete.

@@ -20,8 +20,9 @@ extension PoolState {
         var consequence = ""
         if missing > .zero {
             consequence = """
-                 The server is short by \(missing): its virtual machines need \(reserved.memory). These machines keep running, but no \
-                others can start on the server until memory is free. Number of virtual machines on the server: \(reserved.machines).
+                 The server has \(missing) too little memory: its virtual machines need \(reserved.memory). These machines keep running, \
+                but no others can start on the server until memory is free. Number of virtual machines on the server: \
+                \(reserved.machines).
                 """
         } else if former > .zero {
             consequence = " The server has enough memory again for its virtual machines, which need \(reserved.memory)."
@@ -31,6 +32,6 @@ extension PoolState {
         }
         note(
             entry, .server, server.name.text, .serverFacts,
-            "Server \(server.name) has \(facts.processors) CPUs and \(facts.capacity) of memory for virtual machines.\(consequence)")
+            "Server \(server.name) reports \(facts.processors) CPUs and \(facts.capacity) of memory for virtual machines.\(consequence)")
     }
 }

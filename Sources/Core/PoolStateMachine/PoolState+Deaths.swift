@@ -25,13 +25,17 @@ extension PoolState {
             throw Refused(
                 .serverAlive,
                 """
-                Server \(server.name) cannot be declared dead, because it sent a report a few seconds ago. If you have just switched the \
+                Server \(server.name) cannot be declared dead, because it was reachable a few seconds ago. If you have just switched the \
                 server off, try again in 10 seconds. To take a running server out of service, run \
                 `ovm server maintenance on \(server.name)`. Then migrate or stop its virtual machines, and shut the server down.
                 """)
         }
         let ended = placements(on: id)
         let count = machines(on: id).count
+        let consequence =
+            count == 0
+            ? "The server had no virtual machines."
+            : "The server had \(count) virtual machine\(count == 1 ? "" : "s"), which the pool now treats as not running."
         // The session is closed first: nothing that follows may wait for this server.
         servers[id]?.death = DeathDeclaration(boot: boot, ended: ended)
         servers[id]?.isSessionOpen = false
@@ -39,7 +43,7 @@ extension PoolState {
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .serverDeclaredDead,
-            "Server \(server.name) was declared dead. The server had \(count) virtual machine\(count == 1 ? "" : "s").")
+            "Server \(server.name) was declared dead. \(consequence)")
         endMigrations(with: server, because: "it was declared dead", wasBooted: true, entry)
         endPlacements(on: id, "was declared dead", formerFacts: server.facts, entry)
         leaveImages(to: id, "was declared dead", entry)

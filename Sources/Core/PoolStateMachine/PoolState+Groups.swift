@@ -10,7 +10,7 @@ extension PoolState {
         groups[id] = AccountGroup(id: id, name: definition.name, quota: definition.quota)
         note(
             entry, .group, definition.name.text, .groupCreated,
-            "Group \(definition.name) was created with \(Self.sentence(of: definition.quota)).")
+            "Group \(definition.name) was created. Quota: \(Self.sentence(of: definition.quota)).")
         return .group(id)
     }
 
@@ -18,7 +18,7 @@ extension PoolState {
         guard group(named: name) == nil else {
             throw Refused(
                 .groupNameTaken,
-                "There is a group named \(name). Choose another name, or look at that group: `ovm group show \(name)`.")
+                "There is already a group named \(name). Choose another name, or look at that group: `ovm group show \(name)`.")
         }
     }
 
@@ -99,7 +99,9 @@ extension PoolState {
     func names(of ids: [GroupID]) -> String { ids.compactMap { groups[$0]?.name.text }.joined(separator: ", ") }
 
     /// Returns ` VERB group NAMES`, or nothing without names.
-    static func words(for names: String, _ verb: String) -> String { names.isEmpty ? "" : " \(verb) group \(names)" }
+    static func words(for names: String, _ verb: String) -> String {
+        names.isEmpty ? "" : " \(verb) \(names.contains(where: { $0 == "," }) ? "the groups" : "group") \(names)"
+    }
 
     private static func sentence(of quota: GroupQuota) -> String {
         let limits = [

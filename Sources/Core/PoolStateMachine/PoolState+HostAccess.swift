@@ -27,8 +27,9 @@ extension PoolState {
         if !foreign.isEmpty {
             refused.append("disks on storage that is not released to users (\(Self.list(foreign)))")
             let released = self.settings.releasedPaths
-            if !released.isEmpty { steps.append("use disks in \(Self.list(released))") }
-            if !repositories.isEmpty { steps.append("create a disk with `ovm disk create`") }
+            var choices = released.isEmpty ? [] : ["use disks in \(Self.list(released))"]
+            if !repositories.isEmpty { choices.append("create a disk with `ovm disk create`") }
+            if !choices.isEmpty { steps.append(choices.joined(separator: " or ")) }
         }
         guard !refused.isEmpty else {
             try checkVolumes(at: disks)

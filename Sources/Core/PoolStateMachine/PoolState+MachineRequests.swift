@@ -144,7 +144,7 @@ extension PoolState {
             return "\(verdict.name) \(score.smallest / 10_000) %"
         }
         let broken = shown.verdicts.first?.brokenRules.map { ". The chosen server \($0.concession)" } ?? []
-        return "Free resources after the start: \(scores.joined(separator: ", "))\(broken.joined())"
+        return "Free resources that each server would have left with this machine: \(scores.joined(separator: ", "))\(broken.joined())"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.
@@ -230,7 +230,7 @@ extension PoolState {
             .forceNeeded,
             """
             Virtual machine \(machine.name) may crash if its memory shrinks by more than half, from \(present) to \(memory). If you \
-            accept this risk, use force: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
+            accept this risk, add `--force`: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
             """)
     }
 }

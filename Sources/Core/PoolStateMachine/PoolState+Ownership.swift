@@ -15,7 +15,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            Account \(account.name) is in several groups: \(names(of: account.groups)). Choose one of them: \
+            Account \(account.name) is in several groups: \(names(of: account.groups)). Choose the group that will own the new object: \
             `\(command) --group \(names(of: [first]))`.
             """)
     }

@@ -42,8 +42,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .poolRecovered,
             """
-            The pool was recovered on server \(servers[survivor]?.name.text ?? "\(survivor)"), without \(told). Changes stored only on \
-            the other servers are lost.
+            The pool was recovered from the data of server \(servers[survivor]?.name.text ?? "\(survivor)"). These servers were left out: \
+            \(told). Changes that only they had stored are lost.
             """)
         for server in left {
             servers[server.id]?.leaveOut()
@@ -113,7 +113,7 @@ extension PoolState {
         if let folder = change.releasedPaths.map({ StoragePath.normalized($0) }).first(where: Self.systemFolders.contains) {
             throw Refused(
                 .invalidValue,
-                "The folder \(folder) contains operating system files. Release a folder that contains only users' disks.")
+                "The folder \(folder) contains operating system files. For `--release`, choose a folder that contains only users' disks.")
         }
         let count = change.releasedPaths.count + change.unreleasedPaths.count
         let present = Self.paths(settings.releasedPaths, adding: change.releasedPaths, removing: change.unreleasedPaths)
@@ -139,8 +139,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The delay before an unreachable voting server is replaced cannot be \(time). Choose 10 to 2592000 whole seconds (30 \
-                    days).
+                    The delay before an unreachable voting server is replaced cannot be \(time). Choose a delay from 10 seconds to 30 \
+                    days, in whole seconds.
                     """)
             }
         }

@@ -63,13 +63,14 @@ extension PoolState {
         let server = try definition.server.map { (reference) throws(Refused) in try activeServer(try number(of: reference)) }
         if let server, !server.roles.contains(.utility) {
             throw Refused(
-                .invalidValue, "Server \(server.name) does not have the role `utility`. Choose another server that sees the storage.")
+                .invalidValue,
+                "Server \(server.name) lacks the role `utility`, so it cannot add a repository. Choose a server with that role.")
         }
         let id = RepositoryID(appliedIndex.number)
         store(Repository(id: id, name: definition.name, place: definition.place, job: newTask))
         note(
             entry, .repository, definition.name.text, .repositoryAdded,
-            "Repository \(definition.name) was added: \(definition.place.words).")
+            "Repository \(definition.name) is being added in \(definition.place.words).")
         return beginJob(
             .prepareRepository, about: .repository(id), named: definition.name.text, nil, [.prepare(id)], onlyServer: server?.id, entry)
     }
@@ -78,7 +79,7 @@ extension PoolState {
         guard repository(.named(name)) == nil else {
             throw Refused(
                 .repositoryNameTaken,
-                "There is a repository named \(name). Choose another name, or look at that repository: `ovm storage show \(name)`.")
+                "There is already a repository named \(name). Choose another name, or look at that repository: `ovm storage show \(name)`.")
         }
     }
 
@@ -112,7 +113,7 @@ extension PoolState {
         }
         guard !repositories.values.contains(where: { $0.place.identity == place.identity }) else {
             throw Refused(
-                .invalidValue, "Another repository already has the identity \(place.identity). Try again to get a new identity.")
+                .invalidValue, "The new repository's UUID \(place.identity) is already in use. Try again to get a new UUID.")
         }
     }
 

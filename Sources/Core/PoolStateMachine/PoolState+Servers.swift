@@ -130,7 +130,9 @@ extension PoolState {
         servers[id]?.isSessionOpen = false
         servers[id]?.obstacle = obstacle
         servers[id]?.changedAt = appliedIndex
-        note(entry, .server, server.name.text, .sessionBlocked, "Server \(server.name) waits for an operator. \(obstacle)")
+        note(
+            entry, .server, server.name.text, .sessionBlocked,
+            "The agent of server \(server.name) is blocked and cannot connect to the pool. \(obstacle)")
         moveJobs(from: id, entry)
         return .none
     }
@@ -249,7 +251,8 @@ extension PoolState {
             throw Refused(
                 .serverInUse,
                 """
-                Server \(server.name) holds \(bound.count == 1 ? "1 virtual machine" : "\(bound.count) virtual machines"): \
+                Server \(server.name) cannot be removed, because it still has \
+                \(bound.count == 1 ? "1 virtual machine" : "\(bound.count) virtual machines"): \
                 \(names.joined(separator: ", "))\(bound.count > 5 ? " and \(bound.count - 5) more" : ""). \
                 \(view.isHeard ? "Migrate or stop each first: `ovm vm migrate \(first)` or `ovm vm stop \(first)`." : view.cureOfSilence)
                 """)
@@ -297,7 +300,7 @@ extension PoolState {
 
     mutating func createToken(_ token: JoinToken, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard PoolLimits.tokenLifetimeMilliseconds.contains(token.lifetimeMilliseconds) else {
-            throw Refused(.invalidValue, "A token cannot be valid for \(token.lifetimeMilliseconds) ms. Choose 1 minute to 30 days.")
+            throw Refused(.invalidValue, "A join token must be valid for 1 minute to 30 days. Choose a lifetime in this range.")
         }
         guard !token.roles.isEmpty else { throw Refused(.invalidValue, "A join token needs a role. Choose vm, utility or both.") }
         for expired in tokens.values.filter({ $0.expiresAt <= poolTime }).map(\.id).sorted() where tokens.count >= PoolLimits.tokens {
@@ -314,7 +317,7 @@ extension PoolState {
             createdBy: entry.principal.description)
         note(
             entry, .token, id.description, .tokenCreated,
-            "Join token \(id) was created for the roles \(token.roles.words.joined(separator: ", ")).")
+            "Join token \(id) was created. The server that joins with it gets these roles: \(token.roles.words.joined(separator: ", ")).")
         return .token(id)
     }
 
@@ -364,7 +367,7 @@ extension PoolState {
             throw Refused(
                 .serverNameTaken,
                 """
-                The pool has a server named \(joiner.name). Join under another name, or remove the old server first: \
+                The pool already has a server named \(joiner.name). Join under another name, or remove the old server first: \
                 `ovm server remove \(joiner.name)`.
                 """)
         }

@@ -82,7 +82,7 @@ extension PoolState {
         volume.contents = findings.contents
         volume.reserved = .zero
         store(volume)
-        note(entry, volume, .volumeReady, "Volume \(volume.name) is ready: \(volume.size).")
+        note(entry, volume, .volumeReady, "Volume \(volume.name) is ready. Its size is \(volume.size).")
         return nil
     }
 
@@ -116,7 +116,7 @@ extension PoolState {
     private mutating func drop(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
         guard let volume = volumes[id] else { return }
         remove(volume)
-        note(entry, volume, .volumeDeleted, "Volume \(volume.name) was removed before it was ready. \(cause)")
+        note(entry, volume, .volumeDeleted, "Volume \(volume.name) was not created. \(cause)")
     }
 
     /// A machine or a template can have an incomplete volume. That one stays and shows its cause.

@@ -62,7 +62,7 @@ extension PoolState {
         }
         throw Refused(
             .templateNameTaken,
-            "There is a template named \(name). Choose another name, or look at that template: `ovm template show \(name)`.")
+            "There is already a template named \(name). Choose another name, or look at that template: `ovm template show \(name)`.")
     }
 
     mutating func carryOut(

@@ -26,8 +26,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .timeCorrected,
             """
-            The pool's time was \(ahead) s ahead and has been corrected. Tokens and accounts created while the time was wrong will \
-            expire as if they had been created now.
+            The pool's time was \(ahead) s ahead of the real time and has been set back. The lifetime of tokens and accounts that were \
+            created while the time was wrong starts again now.
             """)
     }
 }

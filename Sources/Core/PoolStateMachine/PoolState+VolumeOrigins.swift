@@ -66,16 +66,20 @@ extension PoolState {
         guard isSameSort, original.kind != .package else {
             throw Refused(
                 .invalidValue,
-                "Volume \(original.name) is of kind \(original.kind.rawValue) and cannot be copied to kind \(definition.kind.rawValue). "
-                    + "Choose another volume. If the volume is a package (an uploaded image or OVA file), import its disk images instead.")
+                original.kind == .package
+                    ? "Volume \(original.name) is an uploaded image or OVA file and cannot be copied. Import its disk images instead."
+                    : """
+                    Volume \(original.name) is of kind \(original.kind.rawValue), so its copy cannot be of kind \
+                    \(definition.kind.rawValue). Choose another volume.
+                    """)
         }
         let wanted = size ?? original.size
         guard wanted == original.size || wanted > original.size && disks.contains(original.kind) else {
             throw Refused(
                 .invalidValue,
                 """
-                Volume \(original.name) has \(original.size) and does not fit into a copy of \(wanted). Choose \(original.size.count)M or \
-                more.
+                Volume \(original.name) has a size of \(original.size), so its copy cannot have a size of \(wanted). Choose \
+                \(original.size.count)M\(disks.contains(original.kind) ? " or more" : "").
                 """)
         }
         try check(wanted, of: definition.name)

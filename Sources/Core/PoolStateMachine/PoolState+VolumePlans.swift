@@ -69,7 +69,8 @@ extension PoolState {
         }
         let noun = other.kind == .iso ? "iso" : "disk"
         throw Refused(
-            .volumeNameTaken, "There is a volume named \(name). Choose another name, or look at that volume: `ovm \(noun) show \(name)`.")
+            .volumeNameTaken,
+            "There is already a volume named \(name). Choose another name, or look at that volume: `ovm \(noun) show \(name)`.")
     }
 
     /// Refuses a path that another volume or a virtual machine has. A machine could otherwise lose its disk to the state of a new volume.

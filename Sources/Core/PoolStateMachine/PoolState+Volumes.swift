@@ -65,7 +65,7 @@ extension PoolState {
 
     mutating func createVolume(_ definition: VolumeDefinition, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard definition.kind != .templateDisk else {
-            throw Refused(.invalidValue, "The disk of a template is created together with the template. Run `ovm template create`.")
+            throw Refused(.invalidValue, "A template's disk cannot be created alone. Create the whole template: `ovm template create`.")
         }
         let group = try group(of: definition.group, "ovm disk create", entry)
         let owners = ObjectOwners(owner: entry.account, group: group)
@@ -83,7 +83,7 @@ extension PoolState {
             insert(planned.volume)
             note(
                 entry, planned.volume, .volumeCreated,
-                "Volume \(planned.volume.name) was created\(planned.volume.size > .zero ? " with \(planned.volume.size)" : "").")
+                "Volume \(planned.volume.name) is being created\(planned.volume.size > .zero ? " (\(planned.volume.size))" : "").")
         }
         storage.change { $0.nextVolume += UInt64(plan.count) }
         return plan.map { .make($0.volume.id, $0.origin) }
@@ -145,7 +145,10 @@ extension PoolState {
         guard volume.kind != .disk, !volume.isFirstBoot else {
             throw Refused(
                 .volumeStateForbids,
-                "Volume \(volume.name) belongs to a virtual machine. Only CD images, packages and templates can be approved.")
+                """
+                Volume \(volume.name) cannot be approved, because it is a disk or holds the settings for a first boot. Only CD images, \
+                packages and templates can be approved.
+                """)
         }
         if isApproved { try requireReady(volume) }
         guard volume.isApproved != isApproved else { return }
@@ -165,7 +168,7 @@ extension PoolState {
         try requireIdle(volume)
         try requireRoomForJob()
         // The event of the end names only the server that has deleted the file.
-        note(entry, volume, .volumeChanged, "The deletion of volume \(volume.name) was requested.")
+        note(entry, volume, .volumeChanged, "Volume \(volume.name) is being deleted.")
         return beginDeletion(of: [volume], .deleteVolume, about: .volume(volume.id), named: volume.name.text, volume.owners, entry)
     }
 

@@ -9,8 +9,8 @@ struct OVM: AsyncParsableCommand {
         abstract: "Manage a pool of Xen servers.",
         discussion: """
               First server:     ovm pool bootstrap --name POOL
-              Other servers:    ovm pool join          # ovm pool token create prints the token
-              Try it out here:  ovm pool demo          # real agents, simulated hosts
+              Other servers:    ovm pool join  # with a token from `ovm pool token create`
+              Try it out here:  ovm pool demo  # real agents, simulated Xen
             """,
         version: ProgramVersion.text,
         subcommands: [

@@ -27,7 +27,7 @@ export function withoutCommands(text) {
   if (!text.includes("`ovm ")) return text;
   return (
     text
-      // "To run it: `ovm vm start web01`."
+      // "To start the machine, run `ovm vm start web01`."
       .replace(/(^|\. )(To [^.`]*?)(?::|, run) `ovm ([^`]*)`\./g, (_, before, purpose, command) => {
         const button = buttonOf(command);
         return button ? `${before}${purpose}, choose ${button}.` : before;

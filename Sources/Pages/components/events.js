@@ -37,7 +37,7 @@ export function EventList({ query, version, limit = 200 }) {
       ${[...value.events].reverse().map((event) => html`
         <li
           key=${`${event.index}.${event.ordinal}`}
-          class=${BAD.test(event.kind) || /is Error/.test(event.message) ? "bad" : ""}>
+          class=${BAD.test(event.kind) || /has the status Error/.test(event.message) ? "bad" : ""}>
           <${Icon} name=${ICONS[event.target.split(" ")[0]] ?? "pool"} size=${16} />
           <div>
             <p>${event.message}</p>

@@ -119,7 +119,7 @@ extension PoolAPI {
     /// The refusal for a successful write whose object no longer exists.
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "Your change succeeded (log index \(index)), but the object has been deleted since.",
+            .gone, cause: "Your change succeeded (log index \(index)), but someone deleted the changed object afterwards.",
             cure: "To see who deleted the object, read the events after index \(index).")
     }
 

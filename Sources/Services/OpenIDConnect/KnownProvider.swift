@@ -26,9 +26,7 @@ struct KnownProvider: Sendable {
         let document = try await get(ProviderDocument.self, place, client)
         guard let addresses = ProviderAddresses(document, issuer: issuer) else {
             throw .unavailable(
-                cause:
-                    "The identity provider's issuer does not match `issuer` in sso.json, or the provider has an endpoint without HTTPS."
-            )
+                cause: "The identity provider reports a different `issuer` than sso.json, or one of its addresses does not use HTTPS.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable
         return KnownProvider(settings: settings, addresses: addresses, keys: keys, readAt: now, client: client)

@@ -44,7 +44,7 @@ extension PeerNetwork: TransferPort {
             throw TransferFailure("The source server does not know the address of target server \(transfer.peer).")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw TransferFailure("The address \(peer.address) of server \(peer.name) is not HOST:PORT.")
+            throw TransferFailure("Server \(peer.name) has an invalid address: \(peer.address) (expected HOST:PORT).")
         }
         guard board.sending < configuration.limits.transfers else {
             throw TransferFailure("The source server has reached its limit of \(configuration.limits.transfers) outgoing migrations.")
@@ -123,7 +123,7 @@ extension PeerNetwork: TransferPort {
     package func awaitTransfer(_ transfer: DomainTransfer) async throws(TransferFailure) -> any TransferStream {
         let attempt = TransferAttempt(machine: transfer.machine, epoch: transfer.epoch)
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
-        guard board.awaited[attempt] == nil else { throw TransferFailure("The target server is already waiting for this domain.") }
+        guard board.awaited[attempt] == nil else { throw TransferFailure("The target server has already begun this migration.") }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "Server \(transfer.peer)"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
         let met = eventLoop.makePromise(of: PeerTransferStream.self)
@@ -131,7 +131,7 @@ extension PeerNetwork: TransferPort {
         let patience = configuration.limits.transferMeeting
         let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
             met.fail(
-                TransferFailure("\(name) did not start to send the domain within \(patience.components.seconds) s."))
+                TransferFailure("\(name) did not start sending the virtual machine within \(patience.components.seconds) s."))
         }
         defer {
             timer.cancel()
@@ -195,7 +195,7 @@ extension PeerNetwork: TransferPort {
             return refuse(id, stream, "The target server has reached its limit of \(configuration.limits.transfers) incoming migrations.")
         }
         guard !others.contains(where: { $0.transfer == attempt && $0.server == server }) else {
-            return refuse(id, stream, "The target server already has a connection for this domain.")
+            return refuse(id, stream, "The target server already has a connection for this migration.")
         }
         if let awaited = board.awaited[attempt] {
             guard awaited.peer == server else { return refuse(id, stream, Self.notThePeer) }
@@ -207,13 +207,13 @@ extension PeerNetwork: TransferPort {
         let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
-                network.refuse(id, stream, "The target server was not ready for this domain within \(patience.components.seconds) s.")
+                network.refuse(id, stream, "The target server was not ready for the migration within \(patience.components.seconds) s.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)
     }
 
-    private static let notThePeer = "The target server expects this domain to arrive from a different source server."
+    private static let notThePeer = "The target server expects this virtual machine from a different source server."
 
     private func refuse(_ id: PeerConnectionID, _ stream: PeerTransferStream, _ cause: String) {
         // The place is free from now on, before the connection has closed.

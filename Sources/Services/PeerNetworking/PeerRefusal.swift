@@ -23,7 +23,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .closing: "this agent is stopping"
         case .tooManyStrangers: "too many handshakes were unfinished, so the oldest connection was closed"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
-        case .withoutIdentity: "the certificate of the other side does not belong to a server of a pool"
+        case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
         case .notAMember(let server): "server \(server) is not a current member of the pool"
         case .anotherServer(let expected, let found): "server \(found) answered, but server \(expected) was expected"
         case .anotherPool: "the other server belongs to another pool"

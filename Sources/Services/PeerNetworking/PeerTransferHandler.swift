@@ -229,7 +229,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
 
     // MARK: Within
 
-    private var over: TransferFailure { TransferFailure("The transfer has ended.") }
+    private var over: TransferFailure { TransferFailure("No more data can be sent, because the transfer is already closed.") }
     private var broken: TransferFailure { TransferFailure("The connection to \(lower(other)) was lost.") }
 
     private var failure: TransferFailure? {
@@ -323,7 +323,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
             context.write(wrapOutboundOut(buffer), promise: written)
         } catch {
             // Our own frames can always be encoded. A test of WireFormat checks this.
-            conclude(.failure(TransferFailure("A message could not be encoded: \(error.message)")))
+            conclude(.failure(TransferFailure("Internal error: the agent cannot encode a message: \(error.message)")))
         }
     }
 }

@@ -12,7 +12,7 @@ final class PeerTransferStream: TransferStream {
         self.handler = NIOLoopBound(handler, eventLoop: eventLoop)
     }
 
-    deinit { close(TransferFailure("The agent abandoned the transfer.")) }
+    deinit { close(TransferFailure("The agent closed the transfer before it was complete.")) }
 
     /// Answers the request, so that the other end starts to send.
     func accept() {

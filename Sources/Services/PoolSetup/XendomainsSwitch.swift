@@ -22,7 +22,9 @@ package struct XendomainsSwitch: Sendable {
                 cause: "This server is now a member of the pool, but the xendomains service could not be disabled: \(reason).",
                 cure: "Run `\(XendomainsService.switchOffCommand)`, then `systemctl enable --now \(AgentUnit.name)`.")
         }
-        return
-            "The service xendomains was switched off (\(XendomainsService.switchOffCommand)): only the pool starts virtual machines here."
+        return """
+            The service xendomains was switched off (\(XendomainsService.switchOffCommand)), \
+            so that only the pool starts virtual machines on this server.
+            """
     }
 }

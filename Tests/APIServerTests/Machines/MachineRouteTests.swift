@@ -166,7 +166,7 @@ struct MachineRouteTests {
         #expect(answer.status == 409)
         #expect(answer.problem?.refusal == "machine-name-taken")
         let cure = "Choose another name, or look at that machine: `ovm vm show web01`."
-        #expect(answer.problem?.detail == "There is a virtual machine named web01. \(cure)" && answer.problem?.cure == cure)
+        #expect(answer.problem?.detail == "There is already a virtual machine named web01. \(cure)" && answer.problem?.cure == cure)
         #expect(answer.problem?.answer?.master == "alpha")
     }
 

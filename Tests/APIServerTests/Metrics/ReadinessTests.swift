@@ -67,7 +67,7 @@ struct ReadinessTests {
         let masterless = try await scene.send("GET", "/readyz", as: nil)
 
         #expect(unheard.status == 503 && unheard.problem?.detail.contains("no majority of the servers answers") == true)
-        #expect(masterless.status == 503 && masterless.problem?.detail.contains("it knows of no Server Pool Master") == true)
+        #expect(masterless.status == 503 && masterless.problem?.detail.contains("it has no contact with a Server Pool Master") == true)
     }
 
     @Test("a server that has not applied any entry yet is not ready")

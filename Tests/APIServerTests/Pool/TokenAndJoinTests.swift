@@ -220,7 +220,7 @@ struct TokenAndJoinTests {
                 let answer = try await scene.send("POST", path, bytes: try request(token, key: key, change: change), as: nil)
 
                 #expect(answer.problem?.kind == .tokenRefused, "\(answer.text)")
-                #expect(answer.problem?.detail.contains("does not match the join token's secret") == true, "\(answer.text)")
+                #expect(answer.problem?.detail.contains("failed its integrity check") == true, "\(answer.text)")
             }
         }
         #expect(await scene.gateway.entries.count == before)

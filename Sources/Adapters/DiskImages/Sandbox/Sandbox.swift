@@ -54,7 +54,8 @@ struct Sandbox: Sendable {
         var output: [UInt8] = []
         try run(job, check: check) { (part) throws(VolumeError) in
             guard output.count + part.count <= Self.outputLimit else {
-                throw VolumeError(.other, "\(job.program) printed too much output while reading the file. Choose another disk image.")
+                throw VolumeError(
+                    .other, "The disk image cannot be read: \(job.program) printed too much output. Choose another disk image.")
             }
             output += part
         }

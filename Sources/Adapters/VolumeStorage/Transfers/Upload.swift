@@ -58,7 +58,7 @@ final class Upload: Sendable {
         let received = received
         return .failed(
             VolumeError(
-                .wrongOffset(expected: received), "The server has received \(received) bytes of the upload. Send the rest."))
+                .wrongOffset(expected: received), "The server has received \(received) bytes of the upload. Continue at byte \(received)."))
     }
 
     private func append(_ bytes: [UInt8], at offset: Int64, _ writer: inout Writer) throws(StorageStop) -> Int64 {

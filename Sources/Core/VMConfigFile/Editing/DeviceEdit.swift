@@ -105,7 +105,7 @@ extension DomainConfiguration {
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "The configuration cannot describe that device correctly.",
+                kind: .malformed, cause: "That device cannot be written to the vm.cfg without changing its meaning.",
                 cure: "Describe the device in a simpler way.")
         }
     }
@@ -140,7 +140,7 @@ extension DomainSettings {
         guard target.isEmpty || target.hasPrefix("/"), !target.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F })
         else {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "The medium \(DisplayText.quoted(target)) is not a path on a server.",
+                kind: .malformed, cause: "The path \(DisplayText.quoted(target)) of the CD image is not valid.",
                 cure: "Enter a path that begins with a slash.")
         }
         disks[index].target = target
@@ -158,7 +158,8 @@ extension DomainSettings {
         writeOutIdentities(uuid)
         if let given = added.mac, interfaces.contains(where: { $0.mac == given }) {
             throw DeviceEditRefusal(
-                kind: .taken, cause: "Interface \(given) already exists.", cure: "Choose another MAC address, or omit the address.")
+                kind: .taken, cause: "An interface with the MAC address \(given) already exists.",
+                cure: "Choose another MAC address, or omit the address.")
         }
         if let given = added.deviceID, interfaces.contains(where: { $0.deviceID == given }) {
             throw DeviceEditRefusal(

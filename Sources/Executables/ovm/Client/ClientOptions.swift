@@ -23,7 +23,7 @@ struct ClientOptions: ParsableArguments {
 struct ReadingOptions: ParsableArguments {
     @OptionGroup var client: ClientOptions
 
-    @Flag(help: "Fail if the pool has no master. By default, the last known state is shown in that case.")
+    @Flag(help: "Fail if the pool has no master, instead of showing the last known state.")
     var fresh = false
 }
 
@@ -58,7 +58,7 @@ struct ReasonOption: ParsableArguments {
         guard let reason else { return }
         // The reason is sent in an HTTP header, which has one line and a size limit.
         guard reason.utf8.count <= 256, reason.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            throw ValidationError("The reason is too long or has several lines. Write one line of at most 256 bytes.")
+            throw ValidationError("The text of --reason is too long or has several lines. Write one line of at most 256 bytes.")
         }
     }
 }

@@ -30,8 +30,8 @@ struct ServerOptions: ParsableArguments {
     @Option(
         name: .customLong("storage-root"),
         help: ArgumentHelp(
-            "A storage root: a folder with disks for virtual machines. Repeatable (default: /OVS, /dev and /srv).",
-            discussion: "Virtual machines on this server can use only disks in a storage root or in a repository.",
+            "A storage root: a folder where a vm.cfg may have its disks. Repeatable (default: /OVS, /dev and /srv).",
+            discussion: "Repositories (see `ovm storage add`) do not need this option.",
             valueName: "folder"),
         completion: .directory)
     var storageRoots: [String] = []
@@ -74,7 +74,7 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
 
             The command also disables the xendomains service. That service would start virtual machines at boot, outside the pool's control.
 
-            If this server does not meet the requirements, the command reports the problem and changes nothing.
+            The command first checks this server, for example that Xen is running. If a check fails, nothing is changed.
 
               ovm pool bootstrap --name hospital --address ovs1:8899 --query ovs1:4443
             """)

@@ -25,7 +25,7 @@ struct PoolJoinCommand: AsyncParsableCommand {
               ssh ovs1 ovm pool token create | ovm pool join
             """)
 
-    @Argument(help: "The join token (default: prompt for it). Other users of this server can see this option's value.")
+    @Argument(help: "The join token (default: prompt for it). Other users can see a token on the command line with `ps`.")
     var token: String?
 
     @Option(help: ArgumentHelp("A file with the token; - for standard input.", valueName: "file"), completion: .file())

@@ -10,30 +10,31 @@ import WireFormat
 struct PoolRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Recover a pool that has lost its majority, using only this server.",
+        abstract: "Rebuild the pool from this server after most servers are lost.",
         discussion: """
-            Use this command only if a majority of the voting servers is permanently lost. Voting servers are the servers that elect the \
-            master. Any changes that were stored only on the lost servers are gone.
+            A pool needs more than half of its voting servers (the servers that elect the master). Use this command only if too few are \
+            left, and the others will never return. Any changes that were stored only on the lost servers are gone.
 
             1. Stop the agent on each surviving server.
 
-            2. Find out which surviving server has the newest data. Run this command on each server, and note the two numbers that it \
-            prints: term and index. Press Enter at the prompt to cancel.
+            2. Find out which surviving server has the newest data. On each of them, run `ovm pool recover` and press only Enter at the \
+            prompt. This changes nothing, and prints two numbers: term and index.
 
             3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
 
             4. Switch all other servers off. Otherwise a virtual machine could run on two servers at once, which corrupts its disks.
 
-            5. Run the command on the chosen server, and enter the name of the pool. If another voting server still answers, the command \
-            changes nothing.
+            5. Run `ovm pool recover` on the chosen server, and type the pool's name at the prompt. The command refuses if it can still \
+            reach another voting server.
 
             6. Run `ovm server declare-dead` and `ovm server remove` for each of the other servers.
 
-            To add a removed server again, boot it and rename its folder /var/lib/ovm. Then run `ovm pool join` on that server.
+            To add a removed server again, boot it and move its old data aside: `mv /var/lib/ovm /var/lib/ovm.old`. Then run `ovm pool \
+            join` there.
 
               systemctl disable --now ovm-agent
               ovm pool recover --reason "fire in room 2"
-              ovm pool recover --yes hospital
+              ovm pool recover --yes hospital    # no prompt; the pool is named hospital
             """)
 
     @Option(help: "The data directory.", completion: .directory)

@@ -32,7 +32,7 @@ package enum FirstContact {
     private static func wrongPort(_ address: NetworkAddress) -> ClientError {
         let port = NetworkAddress.standardQueryPort
         return .taskFailed(
-            cause: "\(address) does not answer like the API of an ovm server. Check the port (the default is \(port)).")
+            cause: "\(address) answers, but is not the API of an ovm server. Check the port (the default is \(port)).")
     }
 
     private static func identity(

@@ -48,14 +48,15 @@ extension PoolState {
             guard number > 0, let server = servers[ServerID(number)], !server.isRemoved, server.key == key else {
                 throw APIRefusal(
                     .unauthenticated,
-                    cause: "The client certificate (server \(number)) does not match any server of this pool.",
+                    cause: "The client certificate was issued to server number \(number), but this pool does not accept it.",
                     cure: "Join that server to the pool again, or log in with an account: `ovm login`.")
             }
             return .server(server.id)
         case .certificate(.operator(_, let name), let key):
             guard let known = account(withCertificateKey: key) else {
                 throw APIRefusal(
-                    .unauthenticated, cause: "The client certificate (operator \(name)) does not match any account of this pool.",
+                    .unauthenticated,
+                    cause: "The client certificate was issued to \(name), but no account of this pool uses this certificate.",
                     cure: "Log in again with `ovm login`.")
             }
             return try caller(known, nil, at: now)

@@ -170,7 +170,7 @@ final class ConnectionGuard: ChannelDuplexHandler {
     private static func badHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
         let refusal = APIRefusal(
             .badRequest, cause: "The request is not valid HTTP/1.1, or its headers are larger than \(APILimits.headerBytes) bytes.",
-            cure: "Send a valid request with fewer header fields.")
+            cure: "Check the format of the request and the size of its headers.")
         return text(of: refusal, "400 Bad Request", allocator)
     }
 

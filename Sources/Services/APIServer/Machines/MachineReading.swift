@@ -40,7 +40,8 @@ struct MachineReading: Hashable, Sendable {
             return try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
             var refusal = APIRefusal(
-                .badConfiguration, cause: "Found \(error.found) in line \(error.line), column \(error.column) of the configuration.",
+                .badConfiguration,
+                cause: "The configuration has an error in line \(error.line), column \(error.column): found \(error.found).",
                 cure: "Write \(error.expected).")
             refusal.problem.line = error.line
             refusal.problem.column = error.column
@@ -60,7 +61,7 @@ struct MachineReading: Hashable, Sendable {
         guard let name = VirtualMachineName(configured) else {
             throw APIRefusal(
                 .badConfiguration,
-                cause: "The name \(APIRefusal.shown(configured)) in the configuration is not a valid virtual machine name.",
+                cause: "The configuration has an invalid `name`: \(APIRefusal.shown(configured)).",
                 cure: "Write \(expectedName). Or choose the name in the command: `ovm vm create NAME -f FILE`.")
         }
         return name

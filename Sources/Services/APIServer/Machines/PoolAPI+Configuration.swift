@@ -156,7 +156,8 @@ extension PoolAPI {
             return try edit()
         } catch {
             throw APIRefusal(
-                .badConfiguration, cause: "Found \(error.found) in line \(error.line), column \(error.column) of the configuration.",
+                .badConfiguration,
+                cause: "The configuration has an error in line \(error.line), column \(error.column): found \(error.found).",
                 cure: "Write \(error.expected).")
         }
     }

@@ -25,8 +25,8 @@ extension PoolAPI {
                     PoolRefusal(
                         .machineStateForbids,
                         """
-                        Virtual machine \(machine.name) is \(machine.status.rawValue), so it cannot migrate. To run it: \
-                        `ovm vm \(command) \(machine.name)`.
+                        Virtual machine \(machine.name) is \(machine.status.rawValue), so it cannot migrate. \
+                        To \(command) the machine, run `ovm vm \(command) \(machine.name)`.
                         """))
             }
             let explanation = ExplanationDocument(machine, outlook.decision)

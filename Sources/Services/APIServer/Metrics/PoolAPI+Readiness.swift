@@ -18,7 +18,7 @@ extension PoolAPI {
         // This check comes first. A load balancer must choose another server while this agent still answers.
         guard !context.isStopping else { throw Self.notReady("its agent is stopping") }
         guard isFounded else { throw Self.notReady("it has not received the pool's state yet") }
-        guard context.mastership.master != nil else { throw Self.notReady("it knows of no Server Pool Master") }
+        guard context.mastership.master != nil else { throw Self.notReady("it has no contact with a Server Pool Master") }
         if let age = context.age, age <= APILimits.readyAge { return .text("ready\n") }
         if let cause = await causeOfStaleness() { throw Self.notReady(cause) }
         return .text("ready\n")

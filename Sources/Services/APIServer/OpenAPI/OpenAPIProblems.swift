@@ -30,13 +30,13 @@ enum OpenAPIProblems {
         case .tooSlow: .bodyTooSlow
         case .unsupportedMediaType: .wrongMediaType("application/x-www-form-urlencoded", operation.bodyMediaType)
         case .tooMany:
-            PoolAPI.tooMany("You send more than \(APILimits.requestsPerSecond) requests per second.", wait: .milliseconds(20))
+            PoolAPI.tooMany("You are sending more than \(APILimits.requestsPerSecond) requests per second.", wait: .milliseconds(20))
         case .tokenRefused: PoolAPI.unknownToken(TokenID(12))
         case .clockDifference: PoolAPI.wrongClock(-93_000)
         case .wrongPool: .wrongPool(UniqueIdentifier(high: 1, low: 2), asked: "demo", UniqueIdentifier(high: 3, low: 4))
         case .noMaster:
             operation.identifier == "readiness"
-                ? PoolAPI.notReady("it knows of no Server Pool Master") : PoolAPI.noMaster("no master was found within 5 s.")
+                ? PoolAPI.notReady("it has no contact with a Server Pool Master") : PoolAPI.noMaster("no master was found within 5 s.")
         case .outcomeUnknown: PoolAPI.outcomeUnknown("no answer came within 10 s.")
         case .upgradeRequired: WebSocketOpening.upgradeRequired(operation.path.replacing("{name}", with: "web01"))
         case .consoleUnreachable:
@@ -186,28 +186,29 @@ enum OpenAPIProblems {
     private static let conflicts: [String: PoolRefusal] = [
         "createMachine": PoolRefusal(
             .machineNameTaken,
-            "There is a virtual machine named web01. Choose another name, or look at that machine: `ovm vm show web01`."),
+            "There is already a virtual machine named web01. Choose another name, or look at that machine: `ovm vm show web01`."),
         "changeMachine": whileStarting("resized"), "deleteMachine": whileStarting("deleted"), "startMachine": whileStarting("started"),
         "resetMachineStatus": whileStarting("reset from the status Error"), "stopMachine": offAlready,
         "rebootMachine": whilePoweredOff("rebooted"), "pauseMachine": whilePoweredOff("paused"),
         "unpauseMachine": whilePoweredOff("unpaused"), "suspendMachine": whilePoweredOff("suspended"),
         "resumeMachine": whilePoweredOff("resumed"), "migrateMachine": whilePoweredOff("migrated"),
         "checkMigration": PoolRefusal(
-            .machineStateForbids, "Virtual machine web01 is PoweredOff, so it cannot migrate. To run it: `ovm vm start web01`."),
+            .machineStateForbids,
+            "Virtual machine web01 is PoweredOff, so it cannot migrate. To start the machine, run `ovm vm start web01`."),
         "attachDisk": whileStarting("reconfigured"), "detachDisk": whileStarting("reconfigured"),
         "insertMedium": whileStarting("reconfigured"), "ejectMedium": whileStarting("reconfigured"),
         "attachInterface": whileStarting("reconfigured"), "detachInterface": whileStarting("reconfigured"),
         "cancelTask": PoolRefusal(.taskNotCancellable, "Task 12 has already ended (cancelled). Nothing was changed."),
         "createRule": PoolRefusal(
             .ruleNameTaken,
-            "There is a rule named spread-web. Choose another name, or look at that rule: `ovm rule show spread-web`."),
+            "There is already a rule named spread-web. Choose another name, or look at that rule: `ovm rule show spread-web`."),
         "createAccount": PoolRefusal(
             .accountNameTaken,
-            "There is an account named anna. Choose another name, or revoke that account first: `ovm account revoke anna`."),
+            "There is already an account named anna. Choose another name, or revoke that account first: `ovm account revoke anna`."),
         "replaceToken": PoolRefusal(
-            .accountExpired, "Account anna has expired. Extend it first: `ovm account set NAME --expires 90d`."),
+            .accountExpired, "Account anna has expired. Extend it first: `ovm account set anna --expires 90d`."),
         "addAccessToken": PoolRefusal(
-            .accountExpired, "Account anna has expired. Extend it first: `ovm account set NAME --expires 90d`."),
+            .accountExpired, "Account anna has expired. Extend it first: `ovm account set anna --expires 90d`."),
         "changeAccount": lastAdministrator, "revokeAccount": lastAdministrator,
         "createGroup": groupNameTaken, "changeGroup": groupNameTaken,
         "deleteGroup": PoolRefusal(
@@ -222,20 +223,20 @@ enum OpenAPIProblems {
         "removeServer": PoolRefusal(
             .serverInUse,
             """
-            Server beta holds 1 virtual machine: web01. \
+            Server beta cannot be removed, because it still has 1 virtual machine: web01. \
             Migrate or stop each first: `ovm vm migrate web01` or `ovm vm stop web01`.
             """),
         "declareServerDead": PoolRefusal(
             .serverAlive,
             """
-            Server beta cannot be declared dead, because it sent a report a few seconds ago. If you have just switched the server off, try \
+            Server beta cannot be declared dead, because it was reachable a few seconds ago. If you have just switched the server off, try \
             again in 10 seconds. To stop a server that is on, run `ovm server maintenance on beta`, migrate or stop its virtual \
             machines, then shut it down.
             """),
         "join": PoolRefusal(
             .serverNameTaken,
             """
-            The pool has a server named alpha. Join under another name, or remove the old server first: `ovm server remove alpha`.
+            The pool already has a server named alpha. Join under another name, or remove the old server first: `ovm server remove alpha`.
             """),
     ]
 
@@ -246,7 +247,7 @@ enum OpenAPIProblems {
         `ovm account create NAME --role administrator`.
         """)
     private static let groupNameTaken = PoolRefusal(
-        .groupNameTaken, "There is a group named shop. Choose another name, or look at that group: `ovm group show shop`.")
+        .groupNameTaken, "There is already a group named shop. Choose another name, or look at that group: `ovm group show shop`.")
 
     /// By operation.
     private static let absences: [String: PoolRefusal] = [

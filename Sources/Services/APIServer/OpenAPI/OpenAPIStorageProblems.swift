@@ -8,7 +8,8 @@ extension OpenAPIProblems {
             .repositoryInUse,
             "Repository main is in use: virtual machine web01 has a disk there. Delete the virtual machine, or detach the disk."),
         "createVolume": PoolRefusal(
-            .volumeNameTaken, "There is a volume named data01. Choose another name, or look at that volume: `ovm disk show data01`."),
+            .volumeNameTaken, "There is already a volume named data01. Choose another name, or look at that volume: `ovm disk show data01`."
+        ),
         "changeVolume": busyVolume, "changeTemplate": busyVolume,
         "deleteVolume": PoolRefusal(
             .volumeInUse,
@@ -18,16 +19,17 @@ extension OpenAPIProblems {
             """),
         "createTemplate": PoolRefusal(
             .templateNameTaken,
-            "There is a template named debian12. Choose another name, or look at that template: `ovm template show debian12`."),
+            "There is already a template named debian12. Choose another name, or look at that template: `ovm template show debian12`."),
         "deleteTemplate": PoolRefusal(
             .volumeInUse, "Task 12 is copying volume debian12-template1. Wait until the task ends: `ovm task watch 12`."),
         "cloneMachine": PoolRefusal(
             .machineNameTaken,
-            "There is a virtual machine named web02. Choose another name, or look at that machine: `ovm vm show web02`."),
+            "There is already a virtual machine named web02. Choose another name, or look at that machine: `ovm vm show web02`."),
     ]
 
     private static let repositoryNameTaken = PoolRefusal(
-        .repositoryNameTaken, "There is a repository named main. Choose another name, or look at that repository: `ovm storage show main`.")
+        .repositoryNameTaken,
+        "There is already a repository named main. Choose another name, or look at that repository: `ovm storage show main`.")
     private static let busyVolume = PoolRefusal(
         .volumeStateForbids, "Task 12 is working on volume web01-disk1. Wait until the task ends: `ovm task watch 12`.")
 }

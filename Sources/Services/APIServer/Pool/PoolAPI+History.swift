@@ -15,7 +15,7 @@ extension PoolAPI {
         let asked = try Self.index("at", of: request)
         if let asked, let after = page.after, after.index != asked {
             throw APIRefusal(
-                .badRequest, cause: "The parameter `after` continues a listing at index \(after.index), but `at` requests index \(asked).",
+                .badRequest, cause: "The parameters conflict: `after` belongs to log index \(after.index), but `at` is \(asked).",
                 cure: "Omit `at`.")
         }
         var base: PoolView?

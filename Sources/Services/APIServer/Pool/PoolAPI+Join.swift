@@ -90,10 +90,8 @@ extension PoolAPI {
         // This check comes last, so that a mistyped token gets the error about the wrong secret.
         guard joiner.isBoundToSecret else {
             throw APIRefusal(
-                .tokenRefused, cause: "The signing request does not match the join token's secret.",
-                cure:
-                    "Run `ovm pool join` again. If the error repeats, create a new token: someone may be tampering with the request."
-            )
+                .tokenRefused, cause: "The join request failed its integrity check. Someone may have changed it on the network.",
+                cure: "Run `ovm pool join` again. If the error repeats, check the network and create a new join token.")
         }
     }
 

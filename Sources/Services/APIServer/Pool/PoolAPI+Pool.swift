@@ -31,7 +31,7 @@ extension PoolAPI {
             try Self.check(ratio, "number of virtual CPUs per physical CPU", PoolLimits.overcommitRatio)
         }
         if let limit = wanted.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw APIRefusal(.badRequest, cause: "The number of voters cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
+            throw APIRefusal(.badRequest, cause: "The limit of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(Int(seconds), "number of seconds before an unreachable voter is replaced", PoolLimits.voterReplacementSeconds)

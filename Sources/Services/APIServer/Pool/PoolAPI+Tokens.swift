@@ -35,7 +35,8 @@ extension PoolAPI {
         let written = try await write(.createToken(token), for: request, body: body)
         guard case .token(let id) = written.result else {
             throw APIRefusal(
-                .internalError, cause: "The pool returned no token.", cure: "Check the tokens with GET /v1/tokens, then try again.")
+                .internalError, cause: "Internal error: the pool did not return the new join token.",
+                cure: "Check the tokens with GET /v1/tokens, then try again.")
         }
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in
             try TokenCreatedDocument(id, secret: secret, digest: token.secret, state)
@@ -74,14 +75,14 @@ extension PoolAPI {
     private static func roles(_ words: [String]) throws(APIRefusal) -> ServerRoles {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
-            throw APIRefusal(.badRequest, cause: "The request lists the same role twice.", cure: "Send vm, utility or both.")
+            throw APIRefusal(.badRequest, cause: "The request lists the same role twice.", cure: "Choose the role vm, utility or both.")
         }
         for word in words {
             guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "vm, utility or both") }
             roles.insert(role)
         }
         guard !roles.isEmpty else {
-            throw APIRefusal(.badRequest, cause: "The request lists no role for the token.", cure: "Send vm, utility or both.")
+            throw APIRefusal(.badRequest, cause: "The request lists no role for the token.", cure: "Choose the role vm, utility or both.")
         }
         return roles
     }
@@ -91,7 +92,7 @@ extension PoolAPI {
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
             throw APIRefusal(
-                .badRequest, cause: "A token cannot have a lifetime of \(seconds) seconds.",
+                .badRequest, cause: "A join token cannot have a lifetime of \(seconds) seconds.",
                 cure: "Choose \(bounds.lowerBound / 1_000) to \(bounds.upperBound / 1_000) seconds.")
         }
         return milliseconds
@@ -116,7 +117,7 @@ extension TokenCreatedDocument {
         guard let text else {
             throw APIRefusal(
                 .internalError, cause: "Cannot create a join token: no server of the pool has a valid API address.",
-                cure: "Correct `queryAddress` in agent.json on a server, then create another token.")
+                cure: "Set `queryAddress` in a server's agent.json to HOST:PORT, then create another token.")
         }
         self.init(id: id.number, token: text.text, roles: stored.token.roles.words, expiresAt: APITime(stored.expiresAt))
     }

@@ -136,15 +136,15 @@ struct MachineDraft: Sendable {
     private func freeDevice() throws(APIRefusal) -> String {
         guard let device = settings.freeDisk else {
             throw APIRefusal(
-                .badRequest, cause: "The virtual machine would have more than 15 disks.",
-                cure: "Request fewer disks, and attach the others later.")
+                .badRequest, cause: "The pool has no device name left for another disk: xvda to xvdo are all in use.",
+                cure: "Request at most 15 disks and CD drives. Attach more disks later, and choose their device names yourself.")
         }
         return device
     }
 
     private static func wrongKind(_ volume: Volume, expected: String, list: String) -> APIRefusal {
         APIRefusal(
-            .badRequest, cause: "Volume \(volume.name) cannot be used as a \(expected): its kind is `\(volume.kind.rawValue)`.",
+            .badRequest, cause: "Volume \(volume.name) is not a \(expected). It is a volume of type `\(volume.kind.rawValue)`.",
             cure: "Choose a \(expected) from `\(list)`.")
     }
 
@@ -196,7 +196,7 @@ private struct VolumeNames: Sendable {
             if !taken.contains(name), !state.isTaken(name) { return name }
         }
         throw APIRefusal(
-            .conflict, cause: "No name is free for the new volume: \(beginning)-\(word)1, \(beginning)-\(word)2 and so on are all taken.",
+            .conflict, cause: "The pool cannot name the new volume: \(beginning)-\(word)1, \(beginning)-\(word)2 and so on all exist.",
             cure: "List the disks with `ovm disk ls`, and delete those that you no longer need.")
     }
 }

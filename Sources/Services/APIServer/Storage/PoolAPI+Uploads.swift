@@ -84,7 +84,8 @@ extension PoolAPI {
         let read = try await look(request, .linearizable) { state, context throws(APIRefusal) in
             let (job, volume, length) = try state.upload(atPath: id)
             guard request.usable.sees(owner: volume.owner, group: volume.group) else {
-                throw APIRefusal(.forbidden, cause: "This account may not change volume \(volume.name).", cure: Self.cureOfForbidden)
+                throw APIRefusal(
+                    .forbidden, cause: "This account is not allowed to change volume \(volume.name).", cure: Self.cureOfForbidden)
             }
             guard let server = job.server else { throw Self.withoutServer(state.task(job.id)?.cause ?? "") }
             guard server == context.answeredBy else {
@@ -133,7 +134,8 @@ extension PoolAPI {
 
     static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "The upload has ended (task \(task): \(state.rawValue)).", cure: cause.isEmpty ? "See GET /v1/volumes." : cause)
+            .gone, cause: "The upload accepts no more data, because its task \(task) has ended (status: \(state.rawValue)).",
+            cure: cause.isEmpty ? "Check the volume with GET /v1/volumes." : cause)
     }
 
     /// Takes a seat for a request that sends a part of a file, because each one needs memory.

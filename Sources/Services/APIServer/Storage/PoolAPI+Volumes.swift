@@ -92,7 +92,7 @@ extension PoolAPI {
 extension APIRefusal {
     /// The refusal for a value that would be ignored.
     static func stray(_ name: String, with others: String) -> APIRefusal {
-        APIRefusal(.badRequest, cause: "`\(name)` has no effect in this request.", cure: "Omit it, or use it only with \(others).")
+        APIRefusal(.badRequest, cause: "`\(name)` has no effect in this request.", cure: "Omit it. It works only with \(others).")
     }
 }
 
@@ -135,7 +135,7 @@ struct VolumeReading: Hashable, Sendable {
             wanted.importFrom.map { .imported(from: $0, member: wanted.member) },
         ]
         // A checksum that nobody checks would be worse than none.
-        if wanted.sha256 != nil, wanted.url == nil { throw .stray("sha256", with: "`url`, or within `upload`") }
+        if wanted.sha256 != nil, wanted.url == nil { throw .stray("sha256", with: "`url`, or as a key inside `upload`") }
         if wanted.member != nil, wanted.importFrom == nil { throw .stray("member", with: "`importFrom`") }
         let given = origins.compactMap { $0 }
         guard given.count == 1, let origin = given.first else {

@@ -92,7 +92,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
         }
         let found = reports.first { $0.ownership?.machine == request.machine && $0.ownership?.epoch == request.epoch }
         guard let found else {
-            throw .notRunning(cause: "Virtual machine \(request.name) is not running on the server where the pool expects it.")
+            throw .notRunning(cause: "Virtual machine \(request.name) is not running on its assigned server.")
         }
         return found.domain
     }

@@ -79,7 +79,7 @@ package final class DemoPool {
     // MARK: Asking the pool
 
     func ask<Document: Decodable>(_ type: Document.Type, _ request: ClientRequest) async throws -> Document {
-        guard let client else { throw DemoError("The pool was not created. Try again.") }
+        guard let client else { throw DemoError("The demo did not create its pool. Run the demo again.") }
         do {
             let response = try await client.send(request)
             return try APIJSON.decode(type, from: response.body)

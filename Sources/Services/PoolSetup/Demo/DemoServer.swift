@@ -17,7 +17,7 @@ struct DemoServer: Sendable {
         name = Self.names[number]
         directory = DataDirectory("\(folder)/\(name)")
         guard let peer = NetworkAddress("127.0.0.1:\(peerPort)"), let query = NetworkAddress("127.0.0.1:\(queryPort)") else {
-            throw DemoError("\(peerPort) and \(queryPort) are not valid ports. Try again.")
+            throw DemoError("The demo chose invalid ports (\(peerPort) and \(queryPort)). Run the demo again.")
         }
         self.peer = peer
         self.query = query

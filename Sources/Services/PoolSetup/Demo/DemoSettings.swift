@@ -17,7 +17,7 @@ package struct DemoSettings: Sendable {
         }
         // A Unix socket's path has at most 107 bytes (unix(7)), and the host's socket is below this folder.
         guard folder.utf8.count <= 70 else {
-            throw DemoError("The path \(folder) is too long. Choose a --dir of at most 70 bytes.")
+            throw DemoError("The path \(folder) is too long. Set --dir to a path of at most 70 bytes.")
         }
         self.servers = servers
         self.folder = folder

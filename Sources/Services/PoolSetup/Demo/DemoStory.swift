@@ -113,7 +113,7 @@ extension DemoPool {
     private func killMaster() async throws -> Int {
         let name = try await wait(for: "a master") { try await self.currentMaster() }
         guard let number = servers.firstIndex(where: { $0.name == name }), let agent = servers[number].agent else {
-            throw DemoError("The master \(name) is not a server of this demonstration. Try again.")
+            throw DemoError("The demo cannot find the agent process of the master \(name). Run the demo again.")
         }
         let survivor = servers[(number + 1) % servers.count]
         // The write goes to another server, over an open connection. That server holds it until a new master accepts it.
@@ -126,12 +126,14 @@ extension DemoPool {
         agent.reap()
         let successor = try await wait(for: "the new master's name") { try await self.currentMaster() }
         say("failover: \(milliseconds) ms, server \(successor)")
-        guard successor != name else { throw DemoError("The killed server \(name) is still reported as master. Look at the logs.") }
+        guard successor != name else {
+            throw DemoError("The demo killed \(name), but the pool still reports it as master. See the agents' logs in \(settings.folder).")
+        }
         return number
     }
 
     private func askOne(_ server: DemoServer, before: Bool) async throws {
-        guard let single = try singleClient(server) else { throw DemoError("The pool was not created. Try again.") }
+        guard let single = try singleClient(server) else { throw DemoError("The demo did not create its pool. Run the demo again.") }
         let body = try APIJSON.encode(before ? "before" : "after")
         do {
             _ = try await single.send(.keyed(.PUT, "/v1/vms/web01/tags/demo/failover", body: body, reason: "demo"))
@@ -164,7 +166,7 @@ extension DemoPool {
 
     /// The last log index that this server has applied. Only this server is asked.
     private func appliedIndex(of server: DemoServer) async throws -> UInt64 {
-        guard let single = try singleClient(server) else { throw DemoError("The pool was not created. Try again.") }
+        guard let single = try singleClient(server) else { throw DemoError("The demo did not create its pool. Run the demo again.") }
         do {
             let response = try await single.send(ClientRequest(.GET, "/v1/master"))
             return try APIJSON.decode(Answered<MasterDocument>.self, from: response.body).answer.index

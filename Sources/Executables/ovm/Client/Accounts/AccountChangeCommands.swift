@@ -16,7 +16,7 @@ struct AccountSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the role, the groups or the expiry of an account.",
         discussion: """
-            The changes apply immediately, even to consoles and event streams (`ovm event watch`) that the user has open.
+            The changes apply immediately. For example, an open console closes if the account may no longer use it.
 
             If you make several changes and the command fails, some changes may still have been applied. Check the result with `ovm \
             account show`.
@@ -47,7 +47,7 @@ struct AccountSetCommand: AsyncParsableCommand {
     var expires: ExpiryArgument?
     @Option(
         help: ArgumentHelp(
-            "Link the account to this single sign-on ID ('' unlinks it). New users get their ID from `ovm login --sso`.",
+            "The person's single sign-on ID; '' removes it. `ovm login --sso` shows the ID if no account has it yet.",
             valueName: "subject"))
     var sso: String?
 

@@ -7,11 +7,11 @@ struct AccountCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "account", abstract: "Manage the accounts of the pool's users.",
         discussion: """
-            An account has a name, a role, and a password or tokens. All users can change their own password and tokens.
+            An account has a name, a role, and a password or tokens. Every account can change its own password and tokens.
 
             The role sets the account's permissions:
               monitor        reads the metrics only
-              viewer         reads everything except secrets; can be limited to its groups
+              viewer         reads the whole pool, or only its groups' objects; no secrets
               user           manages its own virtual machines and those of its groups
               manager        manages all virtual machines, servers and storage
               administrator  also manages accounts, groups and settings
@@ -124,11 +124,13 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate-token", abstract: "Replace all tokens of an account with a new one.",
             discussion: """
-                The account's old tokens and login sessions stop working immediately. If the account was created by `ovm pool bootstrap`, \
-                its client certificate is revoked too.
+                The account's old tokens and login sessions stop working immediately. For the pool's first account, admin, the certificate \
+                in /var/lib/ovm/operator stops working too.
 
-                If you rotate your own token, the command saves the new token in your pool file. The command prints the token instead if \
-                you name another account, or if you logged in with `ovm login`. To write the token to a new pool file, add --pool-file.
+                For another account, the command prints the new token. --pool-file writes it to a new pool file instead.
+
+                For your own account, the command saves the new token in your pool file. If you logged in with `ovm login`, it prints the \
+                token instead.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json
@@ -149,7 +151,7 @@ struct AccountCommand: AsyncParsableCommand {
                 }
                 guard target.poolFile == nil else {
                     throw ValidationError(
-                        "--pool-file cannot be used for your own account. Omit it: your new token will be stored in \(store.path).")
+                        "--pool-file cannot be used for your own account. Omit --pool-file. ovm stores your new token in \(store.path).")
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)
                 try console.confirm(changed, "Account \(account.name) has a new token. It is in \(store.path).")

@@ -12,8 +12,9 @@ struct LoginCommand: AsyncParsableCommand {
             The command prompts for the password, or reads it from standard input. Later `ovm` commands then run with the permissions of \
             your account. The login is saved in your pool file. It lasts 12 hours, or until you run `ovm logout`.
 
-            If this computer has no pool file yet, add --server. The command then shows the key of that server. Ask an administrator for \
-            the correct key, which `ovm server show` prints. If the keys differ, do not continue: somebody else could receive your password.
+            If this computer has no pool file yet, add --server. The command then shows the fingerprint of that server's key. Ask an \
+            administrator to compare it with the line 'key' in `ovm server show`. If they differ, do not continue: somebody else could \
+            receive your password.
 
             With --sso, the command shows a URL and a code. Open the URL in a browser on any computer, and confirm the login there.
 
@@ -27,7 +28,7 @@ struct LoginCommand: AsyncParsableCommand {
     @Flag(help: "Log in with single sign-on, at the identity provider of your organisation.") var sso = false
     @Option(help: ArgumentHelp("A server of the pool. Only needed if there is no pool file.", valueName: "address"))
     var server: String?
-    @Option(help: ArgumentHelp("The key that the server must have. Skips the confirmation prompt.", valueName: "digest"))
+    @Option(help: ArgumentHelp("The server's key from `ovm server show`. Skips the prompt.", valueName: "digest"))
     var serverKey: String?
 
     func validate() throws {
@@ -91,7 +92,7 @@ struct LoginCommand: AsyncParsableCommand {
             }
         } else {
             Console.note("The server \(address) has the key\n  \(key)\n")
-            Console.note("Compare this key with the one from your administrator, or from `ovm server show NAME` on that server.\n")
+            Console.note("Check this key: ask your administrator for the server's key, or run `ovm server show NAME` on the server.\n")
             guard Console.answer(to: "If both keys are the same, type yes: ") == "yes" else {
                 Console.complain("The key was not confirmed, so nothing was sent. Check the key, then confirm it with --server-key KEY.")
                 throw ExitCode(1)

@@ -13,8 +13,8 @@ struct EventCommand: AsyncParsableCommand {
             discussion: """
                 By default, the command shows the newest events. With --since or --from, the list starts at that point instead.
 
-                Each event has a sequence number in the column INDEX. To get the next page, pass the last index to --since. In JSON \
-                output, the field `through` contains the index to pass.
+                Each event has a sequence number in the column INDEX. If the list ends at 4711, `--since 4711` shows the next page. With \
+                -o json, take that number from the field `through`.
 
                   ovm event ls
                   ovm event ls --limit 200
@@ -47,7 +47,7 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
-                    Console.note("Events about changed tags are missing up to index \(index), because the pool no longer stores them.\n")
+                    Console.note("This list may be incomplete: the pool no longer stores tag events with INDEX \(index) or lower.\n")
                 }
             }
         }
@@ -60,7 +60,7 @@ struct EventCommand: AsyncParsableCommand {
                 If the connection is lost, the command reconnects to another server and misses no events. With -o json, each event is one \
                 line of JSON.
 
-                --since first shows past events. For tag changes, it can show only the last 2,000 events.
+                `--since 4711` first shows the past events after index 4711. Very old events are no longer stored.
 
                   ovm event watch
                   ovm event watch --since 4711 -o json
@@ -96,7 +96,7 @@ struct EventFilterOptions: ParsableArguments {
     var object: String?
     @Option(
         help: ArgumentHelp(
-            "Only events caused by this account or server: admin, operator/admin, server/alpha, or master/ (the pool itself).",
+            "Only events caused by an account (anna or operator/anna), a server (server/alpha), or the pool itself (master/).",
             valueName: "principal"))
     var by: String?
     @Option(help: ArgumentHelp("Only events of these kinds, separated by commas: vm-placed,vm-stopping.", valueName: "kinds"))

@@ -10,16 +10,16 @@ struct AutostartArguments: ParsableArguments {
     }
 
     @Option(
-        help: "Restart the virtual machine if its server loses power or is declared dead (initially: on).")
+        help: "Restart the virtual machine if its server loses power or is declared dead. On for new virtual machines.")
     var autostart: Switch?
     @Option(
         help: ArgumentHelp(
-            "The position in the autostart order, from 0 (first) to 9 (last). New virtual machines have 5.",
+            "The start order after a power cut, from 0 (first) to 9 (last). New virtual machines have 5.",
             valueName: "number"))
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "During autostart, the time to wait before the next --start-order begins, 0s to 10m (initially: 0s).",
+            "After a power cut, give this virtual machine a head start over those with a higher --start-order: 0s (the default) to 10m.",
             valueName: "time"))
     var startDelay: DelayArgument?
 

@@ -10,15 +10,15 @@ struct ConfiguredArguments: ParsableArguments {
         case coredumpRestart = "coredump-restart"
     }
 
-    @Option(help: ArgumentHelp("The boot order, such as dc (d: CD, c: disk, n: network).", valueName: "letters"))
+    @Option(help: ArgumentHelp("The boot order: c is disk, d is CD, n is network. dc tries the CD, then the disk.", valueName: "letters"))
     var boot: String?
     @Option(help: "What to do if the guest crashes.")
     var onCrash: CrashAction?
     @Option(
-        help: ArgumentHelp("The maximum that --memory can be raised to while the virtual machine runs.", valueName: "size"),
+        help: ArgumentHelp("The upper limit for --memory while the virtual machine runs.", valueName: "size"),
         transform: MemoryArgument.init(text:))
     var maxmem: MemoryArgument?
-    @Option(help: ArgumentHelp("The maximum that --vcpus can be raised to while the virtual machine runs.", valueName: "count"))
+    @Option(help: ArgumentHelp("The upper limit for --vcpus while the virtual machine runs.", valueName: "count"))
     var maxvcpus: Int?
     @Option(help: "Turn the VNC display on or off (see `ovm vm vnc`).")
     var vnc: AutostartArguments.Switch?

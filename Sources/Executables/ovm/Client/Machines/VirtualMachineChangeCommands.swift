@@ -7,19 +7,18 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the settings of virtual machines.",
         discussion: """
-            You can change --memory and --vcpus while a virtual machine runs. The upper limits are the maxmem and maxvcpus settings that \
-            it was started with. To remove more than half of the memory, add --force. The guest may then run out of memory and kill \
-            processes.
+            While a virtual machine runs, you can change --memory and --vcpus, up to the maxmem and maxvcpus of its vm.cfg. Shrinking its \
+            memory to less than half needs --force, because the guest may run out of memory.
 
             --preferred limits the servers that a virtual machine may run on; --preferred "" allows all servers. If you have copied a \
             virtual machine's local disks to another server, set --preferred to that server.
 
-            --add-rule and --remove-rule add the virtual machine to a placement rule (see `ovm rule`), or remove it. If the rule selects \
-            its members by tag, use `ovm vm tag` instead.
+            `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). If a rule applies because of a \
+            tag, --remove-rule does not help: remove the tag with `ovm vm tag rm`.
 
-            After a server loses power, the pool restarts the virtual machines that were running there. Virtual machines with \
-            --start-order 0 start first. When each has started or failed, the pool waits for their --start-delay. The pool then continues \
-            with --start-order 1, and so on.
+            After a server loses power, the pool restarts the virtual machines that were running there. Those with --start-order 0 start \
+            first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay 30s`, order 2 waits until db01 has run for 30 \
+            seconds.
 
             You can use --boot, --maxmem, --maxvcpus and --vnc only while the virtual machine is off. For other settings of the vm.cfg, \
             use `ovm vm edit`.
@@ -27,7 +26,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Do not combine --owner or --group with other changes; run a separate command. Changing the owner requires the role manager or \
             administrator.
 
-            If the pool refuses one change to a virtual machine, that virtual machine stays unchanged.
+            Each virtual machine gets either all of your changes or none.
 
               ovm vm set web01 --memory 8G --vcpus 4
               ovm vm set web01 --add-rule spread-web --remove-rule old
@@ -127,7 +126,8 @@ struct VirtualMachineRenameCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rename", abstract: "Rename a virtual machine that is off.",
         discussion: """
-            Placement rules that list the virtual machine are updated to the new name. The name in the vm.cfg does not change.
+            The pool and its rules use the new name at once. The `name` line in the vm.cfg keeps the old name, and you do not need to edit \
+            it.
 
               ovm vm rename web01 web-old
             """)

@@ -64,8 +64,8 @@ extension VirtualMachineConfigurationCommand {
         static let configuration = CommandConfiguration(
             commandName: "convert", abstract: "Convert a vm.cfg to the format of xl.cfg.",
             discussion: """
-                The command prints the result to standard output. Comments in the original file are dropped. Ambiguous settings cause a \
-                warning.
+                The command prints the result to standard output. Comments in the original file are dropped. The command warns about \
+                likely mistakes, such as two interfaces with the same MAC address.
 
                 With --for xl, settings that xl cannot read are commented out. The disk access mode `w!` (shared write) is changed to \
                 `rw`. The command prints a warning for each of these changes.
@@ -73,7 +73,7 @@ extension VirtualMachineConfigurationCommand {
                   ovm vm config convert web01.cfg > web01.xl.cfg
                 """)
 
-        @Option(name: .customLong("for"), help: "The program that will read the result: xl, or pool (for ovm; keeps all settings).")
+        @Option(name: .customLong("for"), help: "Use 'xl' if Xen's xl will read the result. 'pool' is for ovm, and keeps all settings.")
         var reader: ReaderName = .pool
         @Argument(help: ArgumentHelp("The file, or - for standard input.", valueName: "file"), completion: .file(extensions: ["cfg"]))
         var file: String

@@ -14,9 +14,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create web02 --template debian12 --ssh-key ~/.ssh/id_ed25519.pub --start
               ovm vm create web03 --template debian12 --disk 80G --ip 10.0.0.7/24 --gateway 10.0.0.1 --dns 10.0.0.1
 
-            With -f, the pool stores your vm.cfg unchanged. Only administrators may use vm.cfg settings that give access to the server's \
-            own files or programs. Other accounts may use only disks in the pool's repositories, or in locations that an administrator has \
-            allowed with `ovm pool set --release`.
+            With -f, the pool stores your vm.cfg unchanged. Only administrators may use settings that give access to the server itself, \
+            such as a disk /dev/sda. If you may not use a setting, the error names it.
 
               ovm vm create -f web01.cfg
               ovm vm create web02 -f template.cfg --preferred alpha,beta --autostart off
@@ -108,7 +107,7 @@ struct MachinePartsArguments: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
-            discussion: "With a template, the first size enlarges the template's first disk, and so on. Disks cannot shrink.",
+            discussion: "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk is for the second disk.",
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []
@@ -144,11 +143,14 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "clone", abstract: "Copy a virtual machine with its disks.",
         discussion: """
-            Stop the original first, unless its disks are on XFS or on an LVM thin pool. If you clone a running virtual machine, the clone \
-            boots as if after a power failure.
+            You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. The clone then boots as if after \
+            a power cut. On other storage, stop the original first.
 
-            The clone gets new MAC addresses. Its guest keeps the original's host name and static IP address, unless you use --ssh-key, \
-            --ip or --dns. Make sure that the host names and addresses differ before you run both guests on the same network.
+            The clone gets new MAC addresses, but has the original's host name and static IP address. Change the host name and the IP \
+            address before you run both guests on the same network.
+
+            If the guest has cloud-init, --ip sets the new address. With --ip, --dns or --ssh-key, cloud-init also sets the host name to \
+            the clone's name.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start

@@ -16,8 +16,8 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a disk to a virtual machine.",
             discussion: """
-                Enter the name of a disk from `ovm disk ls`, or describe the disk in the syntax of the vm.cfg. In the vm.cfg syntax, you \
-                can also use a disk's name in place of the path.
+                Enter a name from `ovm disk ls`, such as data. To choose the device name or the access mode, write the disk as in a \
+                vm.cfg: 'data,raw,xvdb,r' attaches data read-only as xvdb. A path works in place of the name.
 
                 You can attach a disk while the virtual machine runs, if its server can access the disk. The command rewrites the vm.cfg, \
                 which removes any comments from it.
@@ -36,7 +36,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         @OptionGroup var wait: WaitOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
-            help: ArgumentHelp("The name of a disk, or a disk in the syntax of the vm.cfg: target,format,vdev,access.", valueName: "disk"),
+            help: ArgumentHelp("A disk's name, or an entry as in the `disk` list of a vm.cfg (see the examples).", valueName: "disk"),
             completion: .diskNames)
         var disk: String
 
@@ -89,7 +89,11 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
         discussion: """
             You can change the CD of a running virtual machine only if it is an HVM virtual machine.
 
-            To add an empty drive, run `ovm vm disk attach web01 'vdev=hdc, devtype=cdrom, target='`.
+            To add an empty CD drive:
+
+              ovm vm disk attach web01 'vdev=hdc, devtype=cdrom, target='
+
+            To insert and eject a CD:
 
               ovm vm cd insert web01 debian
               ovm vm cd eject web01 --drive hdc

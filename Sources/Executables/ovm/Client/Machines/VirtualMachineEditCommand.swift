@@ -8,8 +8,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "edit", abstract: "Edit the vm.cfg of a virtual machine.",
         discussion: """
-            The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Your changes apply when you close the editor. While the \
-            virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
+            The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Save the file and close the editor to apply your \
+            changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
 
             The edit fails if the pool refuses your changes, or if somebody else has changed the vm.cfg in the meantime. The command then \
             saves your version in a file. To continue editing, pass that file to --file.

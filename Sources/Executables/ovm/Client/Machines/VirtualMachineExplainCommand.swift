@@ -7,14 +7,13 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain", abstract: "Show where a virtual machine would start, and why.",
         discussion: """
-            For each server, the table shows how much memory, virtual CPU, network and disk capacity would remain free after the start. \
-            The lowest of these four percentages is the server's score. If a server cannot run the virtual machine, the table shows the \
-            reason instead.
+            The table shows what would stay free on each server after the start, in percent: memory, virtual CPUs, network bandwidth and \
+            local disk space. The lowest of the four is the server's score. If a server cannot run the virtual machine, the table shows \
+            the reason instead.
 
-            `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). If several servers are equal in \
-            this, the highest score wins.
+            `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). In a tie, the highest score wins.
 
-            With -f, the command evaluates a vm.cfg without creating a virtual machine.
+            With -f, the command shows where a new virtual machine with that vm.cfg would start. Nothing is created.
 
               ovm vm explain web01
               ovm vm explain web01 --memory 64G --vcpus 16 --without alpha
@@ -45,7 +44,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or specify a vm.cfg with -f.") }
         guard file != nil || preferred == nil && tag.isEmpty else {
             throw ValidationError(
-                "--preferred and --tag work only with -f. For an existing virtual machine, its own preferred servers and tags apply.")
+                "--preferred and --tag work only with -f. Omit them to explain an existing virtual machine.")
         }
     }
 

@@ -14,11 +14,10 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
             The last example migrates all running virtual machines of the server alpha.
 
-            The command uses live migration, so the virtual machine keeps running. If live migration is not supported, the command prints \
-            a warning and pauses the virtual machine during the migration. A virtual machine never runs on two servers at once, even if a \
-            server or an agent fails.
+            The virtual machine normally keeps running. If Xen cannot migrate this type of guest live, the command warns you and pauses \
+            the guest during the migration. A virtual machine never runs on two servers at once, even if a server or an agent fails.
 
-            You can cancel a migration with `ovm task cancel` until the target server has taken over the virtual machine.
+            To cancel a migration, use `ovm task cancel`. This no longer works once the target server has taken over.
             """)
 
     @OptionGroup var options: ReadingOptions

@@ -66,6 +66,7 @@ struct VirtualMachineRebootCommand: AsyncParsableCommand {
               ovm vm reboot web01
               ovm vm reboot web01 --timeout 2m
               ovm vm reboot --tag patched --timeout 5m
+              ovm vm reboot web01 --force    # cut the power, then start web01 again
 
             To use --force for several virtual machines, add --yes.
             """)

@@ -11,8 +11,8 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
             The command prints the chosen server and why it was chosen. If no server can run the virtual machine, the command prints why \
             each server was rejected, and exits with status 1.
 
-            A virtual machine with a local disk starts only on the server that has this disk. If you copied the disk to another server, \
-            select that server with `ovm vm set --preferred`.
+            A disk that is not on shared storage ties its virtual machine to one server. To use another server, copy the disk there, then \
+            run `ovm vm set NAME --preferred SERVER`.
 
             Two running virtual machines can share a disk only if both attach it read-only, or both with the access mode `w!`. The mode \
             `w!` allows shared writes, for cluster file systems.
@@ -72,6 +72,8 @@ struct VirtualMachineResetStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reset-status", abstract: "Clear the Error status after you have fixed the cause.",
         discussion: """
+            The status becomes PoweredOff. The command does not start the virtual machine.
+
               ovm vm reset-status web01 --reason "disk replaced"
               ovm vm reset-status --tag rack=3
             """)

@@ -40,8 +40,7 @@ struct VirtualMachineResumeCommand: AsyncParsableCommand {
               ovm vm resume --tag team=night
               ovm vm stop web01 --force    # discard the saved memory; do not resume
 
-            The saved memory can be used only once. If the server fails during the resume, the saved memory is lost. The virtual machine \
-            then boots normally at its next start.
+            If the server fails during the resume, the saved memory is lost. The virtual machine then boots normally at its next start.
             """)
 
     @OptionGroup var options: ClientOptions

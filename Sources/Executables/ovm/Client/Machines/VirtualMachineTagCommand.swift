@@ -9,8 +9,8 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
         discussion: """
             A tag has a key and a value. The key has 1 to 128 characters (A-Z a-z 0-9 . _ / -). The value has at most 1,024 bytes.
 
-            The first two examples set the key owner/team to the value "storage". In the second example, --tag limits the change to \
-            virtual machines that have the tag rack=3.
+            In the examples below, the key is "owner/team" and the value is "storage". `--tag rack=3` selects only virtual machines that \
+            already have that tag.
 
               ovm vm tag set web01 owner/team storage
               ovm vm tag set 'web*' owner/team storage --tag rack=3
@@ -91,8 +91,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
                   ovm vm tag rm web01 owner/team
                   ovm vm tag rm '*' owner/team --tag owner/team=storage
 
-                The last example removes the tag owner/team wherever its value is "storage". The pattern '*' matches all virtual machines, \
-                and --tag keeps only those with that value.
+                The last example removes the tag owner/team wherever its value is "storage".
                 """, aliases: ["delete"])
 
         @OptionGroup var options: ClientOptions

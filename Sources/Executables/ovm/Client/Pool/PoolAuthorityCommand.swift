@@ -12,8 +12,7 @@ struct PoolAuthorityCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "show", abstract: "Print the pool's CA certificate, for curl and browsers.",
             discussion: """
-                Other programs need this certificate to verify the pool's servers. `ovm` itself does not need it, because it uses the \
-                server keys in your pool file.
+                Other programs need this certificate to verify the pool's servers. `ovm` itself does not need it.
 
                   ovm pool authority show > authority.pem
                   curl --cacert authority.pem https://xen1:4443/healthz

@@ -36,8 +36,8 @@ struct PoolDiffCommand: AsyncParsableCommand {
         discussion: """
             Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes.
 
-            With FROM..TO, the command lists the changes after index FROM, up to index TO. If you omit TO, the list continues to the \
-            present. Each change is shown with its author, time and reason.
+            `4711..4800` lists the changes after index 4711, up to index 4800. `4711..` and `4711` both list all changes after index 4711. \
+            Each change is shown with its author, time and reason.
 
               ovm pool diff 4711
               ovm pool diff 4711..4800
@@ -45,7 +45,7 @@ struct PoolDiffCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var options: ReadingOptions
-    @Argument(help: ArgumentHelp("A range of indexes: FROM..TO, or only FROM.", valueName: "index..index")) var range: IndexRangeArgument
+    @Argument(help: ArgumentHelp("The indexes, such as 4711..4800 or 4711.", valueName: "index..index")) var range: IndexRangeArgument
 
     func run() async throws {
         try await ClientSession.read(options) { client, console in

@@ -38,17 +38,17 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711
 
-            By default, users and managers can use only disks in repositories. --release lets them also use a device, or the files in a \
-            folder, as disks. Keep nothing but users' disks in such a folder: every user can attach any file in it. The only exceptions \
-            are the disks of virtual machines that are hidden from that user.
+            By default, only administrators can attach disks from outside the pool's repositories. `--release /OVS/users` lets the roles \
+            user and manager attach the files in /OVS/users too. They can then read and overwrite these files, so keep nothing else in \
+            that folder.
 
-            --unrelease withdraws the permission. Disks that are already attached stay attached.
+            --unrelease undoes a --release. Disks that are already attached stay attached.
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            The pool keeps its own time, which decides when tokens and accounts expire. If server clocks were set too far ahead, the \
-            pool's time can remain ahead after you fix the clocks. New tokens then expire too late. To fix this, first synchronize all \
-            server clocks, for example with NTP. Then run this command from an account that has no expiry date:
+            Use --correct-time if `ovm pool status` shows a time in the future. This can happen after the servers' clocks were wrong, and \
+            makes new tokens expire too late. First synchronize all server clocks, and wait 30 seconds. Then run this command from an \
+            account that never expires:
 
               ovm pool set --correct-time
             """)
@@ -64,7 +64,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     var voterLimit: Int?
     @Option(
         help: ArgumentHelp(
-            "How long a voting server may be unreachable before it is replaced, 10s to 30d (default in a new pool: 10m).", valueName: "time"
+            "Give an unreachable server's vote to another server after this time, 10s to 30d (in a new pool: 10m).", valueName: "time"
         ))
     var voterReplacement: TimeArgument?
     @Option(help: ArgumentHelp("A device or folder that users may use for disks. Repeatable.", valueName: "path"))
@@ -75,7 +75,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     var correctTime = false
     @Option(
         help: ArgumentHelp(
-            "Fail if somebody has changed the settings since you read this index in `ovm pool settings`.", valueName: "index"))
+            "Change the settings only if `ovm pool settings` still shows this index as 'last change'.", valueName: "index"))
     var ifMatch: UInt64?
 
     func validate() throws {

@@ -7,8 +7,7 @@ struct PoolStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show a summary of the pool.",
         discussion: """
-            The summary is current if a majority of the voting servers is reachable. Voting servers are the servers that elect the master. \
-            Without a majority, the command shows the last known state and how old it is.
+            If the pool has no master, the command shows the last known state and its age.
 
             Exit status 3: no server answered, or you used --fresh and the pool has no master.
 

@@ -7,9 +7,9 @@ struct RuleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rule", abstract: "Manage rules that keep virtual machines together or apart.",
         discussion: """
-            A rule applies to the virtual machines that you list, and to all virtual machines with one of the rule's tags. The pool checks \
-            the rules when a virtual machine starts, resumes or migrates. A new rule does not move running virtual machines. `ovm rule ls` \
-            and `ovm rule show` report any broken rules.
+            You choose a rule's virtual machines by name (--vm), by tag (--tag), or both. The pool checks the rules when a virtual machine \
+            starts, resumes or migrates. A new rule does not move running virtual machines. `ovm rule ls` shows which running virtual \
+            machines break a rule.
 
             Rules are hard by default: the pool never chooses a server that would break a hard rule. A soft rule is only a preference: the \
             pool chooses a server that breaks as few soft rules as possible.
@@ -25,8 +25,8 @@ struct RuleCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Add a rule.",
             discussion: """
-                Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates. A hard rule \
-                that contradicts another hard rule is refused.
+                Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates. Two hard \
+                rules cannot keep the same virtual machines both together and apart.
 
                   ovm rule add spread-db --anti-affinity --vm db01,db02,db03
                   ovm rule add spread-web --anti-affinity --soft --tag role=web
@@ -80,7 +80,7 @@ struct RuleCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List the rules, and show which are broken.",
+            commandName: "ls", abstract: "List the rules, and the virtual machines that break them.",
             discussion: """
                   ovm rule ls
                   ovm rule ls -o json
@@ -121,8 +121,8 @@ struct RuleCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set", abstract: "Change a rule's members, or make the rule hard or soft.",
             discussion: """
-                Running virtual machines are not moved. The changed rule applies when a virtual machine starts, resumes or migrates. A \
-                hard rule that contradicts another hard rule is refused.
+                Running virtual machines are not moved. The changed rule applies when a virtual machine starts, resumes or migrates. Two \
+                hard rules cannot keep the same virtual machines both together and apart.
 
                   ovm rule set spread-web --soft
                   ovm rule set shop --add shop02,shop03 --remove shop01

@@ -86,13 +86,12 @@ struct ServerCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove", abstract: "Remove a server from the pool.",
             discussion: """
-                First migrate or stop all virtual machines on the server. If the server has failed permanently, run `ovm server \
-                declare-dead` instead, and then remove the server.
+                First migrate or stop all virtual machines on the server. If the server is dead, first run `ovm server declare-dead`.
 
-                The pool ignores a removed server. To add the server again, run `ovm pool join` on it with a new join token.
+                To add a removed server again, run `ovm pool join` on it with a new join token.
 
-                If the server was sold or stolen, run `ovm account rotate-token` for every account that has connected to it. The server \
-                has seen the tokens of those accounts.
+                Any server may have seen the tokens and passwords of your accounts. If the server was sold or stolen, replace them with \
+                `ovm account rotate-token` and `ovm account password`.
 
                   ovm server remove charlie --reason "sold"
                 """, aliases: ["rm", "delete"])

@@ -19,7 +19,7 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
             Warning: if the server is still on, its virtual machines can run on two servers at once. This corrupts their disks. When the \
             server reconnects, it powers off its copies of these virtual machines, but the disks may already be damaged.
 
-            To return the server to the pool, reboot it. If the server is permanently lost, remove it with `ovm server remove`.
+            The pool uses the server again after its next boot. If the server is permanently lost, remove it with `ovm server remove`.
 
               ovm server declare-dead charlie --reason "power supply burnt"
               ovm server declare-dead charlie --yes charlie
@@ -34,7 +34,7 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
     func validate() throws {
         guard let yes, yes != name else { return }
         throw ValidationError(
-            "--yes \(yes) does not match the server name \(name). Check which server is off, then use its name in both places.")
+            "You named server \(name), but confirmed with --yes \(yes). Check which server is off, then enter that name both times.")
     }
 
     func run() async throws {

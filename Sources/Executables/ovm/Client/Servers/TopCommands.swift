@@ -29,6 +29,8 @@ struct ServerTopCommand: AsyncParsableCommand {
             MEM%, VCPU% and NET% show the percentage of each server's memory, virtual CPUs and bandwidth that is reserved for virtual \
             machines. "-" means that the value is unknown.
 
+            A server's virtual CPUs are its physical CPUs times the overcommit ratio in `ovm pool settings`.
+
               ovm server top
               ovm server top --sort cpu
               ovm server top --once -o json
@@ -53,6 +55,8 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
         discussion: """
             MEM% and VCPU% show the percentage of the server's memory and virtual CPUs that is reserved for each virtual machine. "-" \
             means that the virtual machine is not on any server.
+
+            A server's virtual CPUs are its physical CPUs times the overcommit ratio in `ovm pool settings`.
 
               ovm vm top
               ovm vm top --sort name

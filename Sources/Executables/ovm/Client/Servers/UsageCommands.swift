@@ -7,7 +7,7 @@ struct UsagePeriodOption: ParsableArguments {
         help: ArgumentHelp("How far back to look, such as 90m, 2h or 30d (default: 1d).", valueName: "time"),
         transform: { text in
             guard let seconds = QuantityText.seconds(text), (60...366 * 86_400).contains(seconds) else {
-                throw ValidationError("'\(text)' is not a period of 1 minute to 366 days. Enter a period such as 6h or 30d.")
+                throw ValidationError("'\(text)' is not a valid period. Enter a period from 1m to 366d, such as 6h or 30d.")
             }
             return seconds
         })

@@ -7,8 +7,7 @@ struct StorageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "storage", abstract: "Manage the repositories, which store the pool's disks and CD images.",
         discussion: """
-            A repository is a folder or an LVM thin pool. A virtual machine can migrate to any server that can access the repository with \
-            its disks.
+            A repository is a folder or an LVM thin pool. A virtual machine can migrate only to servers that can access its disks.
 
               ovm storage add /OVS
               ovm storage ls

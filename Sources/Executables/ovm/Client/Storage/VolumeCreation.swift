@@ -6,11 +6,11 @@ import ArgumentParser
 struct VolumePlaceArguments: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The repository for the new disk (default: the pool chooses; a copy stays in the original's repository).", valueName: "name"),
+            "The repository for new disks (default: the original's for a copy, otherwise the pool's choice).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
     @Option(
-        help: ArgumentHelp("The group to share the new disk with (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("The group that shares what you create (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 }

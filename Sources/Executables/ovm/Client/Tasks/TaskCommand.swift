@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm task`
 struct TaskCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "task", abstract: "Show and cancel tasks, or wait for them.",
+        commandName: "task", abstract: "Show, cancel or wait for tasks, such as migrations and disk copies.",
         subcommands: [List.self, Show.self, Watch.self, Cancel.self])
 
     struct List: AsyncParsableCommand {

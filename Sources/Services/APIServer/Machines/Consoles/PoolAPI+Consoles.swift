@@ -50,7 +50,8 @@ extension PoolAPI {
             let machine = try state.machine(atPath: request.parameter("name"))
             // The state machine checks this too, but only when the user is recorded. The console would already be open by then.
             guard request.usable.sees(machine) else {
-                throw APIRefusal(.forbidden, cause: "\(caller.principal) may not do this.", cure: Self.cureOfForbidden)
+                throw APIRefusal(
+                    .forbidden, cause: "This account is not allowed to open the console of \(machine.name).", cure: Self.cureOfForbidden)
             }
             guard let place = state.consolePlace(of: machine, kind) else { throw Self.withoutConsole(machine) }
             let principal = String(decoding: caller.principal.description.utf8.prefix(ConsoleLimits.principalBytes), as: UTF8.self)
@@ -86,7 +87,7 @@ extension PoolAPI {
         let command = status == MachineStatus.suspended.rawValue ? "resume" : "start"
         return APIRefusal(
             .conflict, cause: "Virtual machine \(name) is \(status) and has no console.",
-            cure: "To run it: `ovm vm \(command) \(name)`.")
+            cure: "To \(command) the machine, run `ovm vm \(command) \(name)`.")
     }
 }
 
