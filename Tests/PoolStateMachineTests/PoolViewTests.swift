@@ -18,7 +18,7 @@ struct PoolViewTests {
 
         let after = view(pool, of: PoolScene.root)
         #expect(before.machine(pool.till)?.tags.count == 0 && after.machine(pool.till)?.tags.count == 1)
-        #expect(try #require(before.storedMachine(pool.probe)) === after.storedMachine(pool.probe))
+        #expect(before.machineCount == 2 && before.storedMachine(pool.probe) === after.storedMachine(pool.probe))
     }
 
     @Test("has only the reader's machines, rules, tasks, groups and account, and no join tokens")

@@ -42,7 +42,7 @@ struct ShrinkingServerTests {
         #expect(less.contains("has 400 MiB too little memory"), "\(less)")
         #expect(
             enough.hasSuffix("machines. The server has enough memory again for its virtual machines, which need 3000 MiB."), "\(enough)")
-        #expect(more.hasSuffix("CPUs."), "\(more)")
+        #expect(more.hasSuffix("of memory for virtual machines."), "\(more)")
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == .zero)
     }
 

@@ -120,7 +120,7 @@ struct StorageSightTests {
         scene.pool.scene.report(task, .done(StorageFindings()))
 
         let requested = try #require(scene.pool.scene.state.events.events.dropLast().last(where: { $0.object == "data" }))
-        #expect(requested.principal == scene.sara.description && requested.text.contains("deletion"))
+        #expect(requested.principal == scene.sara.description && requested.text.contains("is being deleted"))
         expectRefused(foreign, .taskNotFound)
         #expect(scene.view(scene.sara).task(task)?.state == .done && scene.view(scene.leo).task(task) == nil)
         let deleted = try #require(scene.pool.scene.state.events.events.last)

@@ -25,9 +25,9 @@ struct HostileTests {
     @Test(
         "a mebibyte of one repeated unit is refused with the position and the limit",
         arguments: [
-            (filled("[", start: "a = "), "1:21: Found more than 16 brackets"),
-            (filled("(", start: "a = "), "1:21: Found more than 16 brackets"),
-            (filled("{'a':", start: "a = "), "1:85: Found more than 16 brackets"),
+            (filled("[", start: "a = "), "1:21: Found more than 16 levels"),
+            (filled("(", start: "a = "), "1:21: Found more than 16 levels"),
+            (filled("{'a':", start: "a = "), "1:85: Found more than 16 levels"),
             (filled("x", start: "a = '", end: "'"), "1:5: Found a string of more than"),
             (filled("''", start: "a = [", end: "]"), ""), (filled("1,", start: "a = [", end: "]"), "1:2054: Found more than 1024 elements"),
             (filled("a=1\n"), "8193:1: Found more than 8192 settings"), (filled("a", end: "=1"), "1:1: Found a key of"),

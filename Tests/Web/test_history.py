@@ -39,3 +39,23 @@ def test_a_slider_that_moves_sends_one_request_at_a_time(tab):
     expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text("Entry 12 of")
     assert len(held) == 1
     screen.check()
+
+
+def test_the_address_follows_the_slider_and_a_link_keeps_the_moment(tab, pool):
+    screen = tab()
+    page = screen.open("vms?at=21")
+    page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
+
+    page.get_by_label("Entry of the log").fill("20")
+    expect(page).to_have_url(f"{pool.address}ui/vms?at=20")
+    # The click comes before the address has followed.
+    page.get_by_label("Entry of the log").evaluate("""(slider) => {
+      slider.value = 18;
+      slider.dispatchEvent(new Event("input", { bubbles: true }));
+      document.querySelector("nav a[href='/ui/servers']").click();
+    }""")
+
+    expect(page).to_have_url(f"{pool.address}ui/servers?at=18")
+    page.go_back()
+    expect(page).to_have_url(f"{pool.address}ui/vms?at=18")
+    screen.check()

@@ -231,7 +231,7 @@ struct EventTests {
 
         #expect(mine.status == 429 && mine.headers["Retry-After"] == "30")
         #expect(mine.headers["Content-Type"] == "application/problem+json")
-        #expect(mine.problem?.detail.contains("You have 32 open event streams") == true)
+        #expect(mine.problem?.detail.contains("your limit of 32 open event streams") == true)
         #expect(other.status == 200)
         #expect(full.status == 429 && full.problem?.detail.contains("This server has") == true)
     }

@@ -128,7 +128,7 @@ struct DeviceRouteTests {
             ("POST", "/v1/vms/web01/disks", #"{"disk": "/OVS/a.img,raw"}"#, 422, "without a virtual device"),
             ("POST", "/v1/vms/web01/disks", #"{"disk": "/OVS/a.img,raw,xvda,w"}"#, 409, "Disk xvda already exists"),
             ("POST", "/v1/vms/web01/interfaces", #"{"interface": "mac=x"}"#, 422, "MAC address"),
-            ("POST", "/v1/vms/web01/interfaces", #"{"bridge": "xenbr0"}"#, 400, "has no"),
+            ("POST", "/v1/vms/web01/interfaces", #"{"bridge": "xenbr0"}"#, 400, "is missing the key"),
             ("DELETE", "/v1/vms/web01/disks/xvdz", "", 404, "Choose one of these: xvda, hdc"),
             ("DELETE", "/v1/vms/web01/interfaces/2", "", 404, "There is no interface"),
             ("PUT", "/v1/vms/web01/cds/xvda", #"{"path": "/OVS/a.iso"}"#, 404, "Choose one of these: hdc"),

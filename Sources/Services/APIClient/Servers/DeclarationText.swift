@@ -17,8 +17,8 @@ package enum DeclarationText {
         guard server.isReachable else { return nil }
         return """
             Server \(name) cannot be declared dead, because it was reachable a few seconds ago. If you have just switched the server off, \
-            try again in 10 seconds. To stop a server that is on, run `ovm server maintenance on \(name)`, migrate or stop its virtual \
-            machines, then shut it down.
+            try again in 10 seconds. To take a running server out of service, run `ovm server maintenance on \(name)`. Then migrate or \
+            stop its virtual machines, and shut the server down.
             """
     }
 

@@ -137,7 +137,7 @@ enum OpenAPIProblems {
         "changeMachine": PoolRefusal(
             .noServerFits,
             """
-            Server beta has no room for this change: its virtual machines would need 9216 MiB of memory (available: 8192 MiB) and 2 \
+            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory (available: 8192 MiB) and 2 \
             virtual CPUs (available: 16). Choose less memory or fewer CPUs, or stop another \
             virtual machine on that server.
             """),
@@ -217,8 +217,9 @@ enum OpenAPIProblems {
         "assignMachine": PoolRefusal(
             .quotaExceeded,
             """
-            Group shop has a quota of 1024 MiB of memory. Its running virtual machines use 512 MiB. web01 needs 1024 MiB. \
-            Stop another virtual machine of the group, or ask an administrator for a larger quota: `ovm group set shop --memory 1536M`.
+            Group shop has a quota of 1024 MiB of memory. Its running virtual machines use 512 MiB, and virtual machine web01 needs \
+            1024 MiB. Stop another virtual machine of the group, or ask an administrator for a larger quota: \
+            `ovm group set shop --memory 1536M`.
             """),
         "removeServer": PoolRefusal(
             .serverInUse,
@@ -230,8 +231,8 @@ enum OpenAPIProblems {
             .serverAlive,
             """
             Server beta cannot be declared dead, because it was reachable a few seconds ago. If you have just switched the server off, try \
-            again in 10 seconds. To stop a server that is on, run `ovm server maintenance on beta`, migrate or stop its virtual \
-            machines, then shut it down.
+            again in 10 seconds. To take a running server out of service, run `ovm server maintenance on beta`. Then migrate or stop its \
+            virtual machines, and shut the server down.
             """),
         "join": PoolRefusal(
             .serverNameTaken,
@@ -243,8 +244,8 @@ enum OpenAPIProblems {
     private static let lastAdministrator = PoolRefusal(
         .lastAdministrator,
         """
-        Account admin is the last administrator account that can always log in. Create another one without an expiry date first: \
-        `ovm account create NAME --role administrator`.
+        Account admin is the last permanent administrator, and the pool needs one. First create another administrator account that does \
+        not expire: `ovm account create NAME --role administrator`.
         """)
     private static let groupNameTaken = PoolRefusal(
         .groupNameTaken, "There is already a group named shop. Choose another name, or look at that group: `ovm group show shop`.")
@@ -274,7 +275,7 @@ enum OpenAPIProblems {
             .machineStateForbids,
             """
             Virtual machine web01 cannot be \(participle): it is PoweredOff. \
-            It can be started: `ovm vm start web01`.
+            The machine can be started: `ovm vm start web01`.
             """)
     }
 

@@ -14,7 +14,7 @@ extension OpenAPIProblems {
         "deleteVolume": PoolRefusal(
             .volumeInUse,
             """
-            Volume web01-disk1 cannot be deleted: virtual machine web01 uses it. Detach it: `ovm vm disk detach web01 DEVICE`. \
+            Volume web01-disk1 cannot be deleted: virtual machine web01 uses it. Detach the disk: `ovm vm disk detach web01 DEVICE`. \
             `ovm vm show web01` lists the devices.
             """),
         "createTemplate": PoolRefusal(
