@@ -99,9 +99,9 @@ struct TopTextTests {
     @Test(
         "a remedy with a request of the API names the matching command instead, in any sentence",
         arguments: [
-            ("Did you mean web01? List them with GET /v1/vms.", "Did you mean web01? List them with `ovm vm ls`."),
+            ("Did you mean web01? For a list, use GET /v1/vms.", "Did you mean web01? For a list, use `ovm vm ls`."),
             ("GET /v1/vms/web.01/tags shows them, or GET /v1/tasks.", "`ovm vm tag ls web.01` shows them, or `ovm task ls`."),
-            ("List them with GET /v1/strangers.", "List them with GET /v1/strangers."),
+            ("For a list, use GET /v1/strangers.", "For a list, use GET /v1/strangers."),
             ("Look elsewhere.", "Look elsewhere."),
         ])
     func speaksAsCommandLine(cure: String, expected: String) {

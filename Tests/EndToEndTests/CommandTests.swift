@@ -64,7 +64,7 @@ struct CommandTests {
         let rotated = try anna("account", "rotate-token")
         #expect(rotated.status == 0 && rotated.output.contains("has a new token"), "\(rotated.errors)")
         #expect(try anna("account", "show").output.contains("anna (yours)"))
-        #expect(try scene.run("vm", "ls", "--pool", old).errors.contains("does not know this bearer token"))
+        #expect(try scene.run("vm", "ls", "--pool", old).errors.contains("has expired or is unknown"))
 
         #expect(try output("account ls --no-headers").contains(#/anna +viewer +active/#))
         #expect(try output("account revoke anna") == "Account anna is revoked.\n")
@@ -106,7 +106,7 @@ struct CommandTests {
 
         #expect(early.isOneSentenceOfEach, "\(early.errors)")
         #expect(late.status == 1)
-        #expect(late.errors == "ovm: There is no virtual machine \"life\". List them with `ovm vm ls`.\n")
+        #expect(late.errors == "ovm: There is no virtual machine \"life\". For a list, use `ovm vm ls`.\n")
     }
 
     @Test("memory needs a unit, and a running virtual machine can lose more than half of its memory only with --force")
@@ -283,7 +283,7 @@ struct CommandTests {
         #expect(try output("pool show").contains("/OVS/users"))
         #expect(former.contains(#/"overcommitRatio" ?: ?4/#) && former.contains(#/"changedAt" ?: ?[0-9]+/#), "\(former)")
         #expect(changed.contains("overcommitRatio: 6\n") && changed.contains("voterReplacementSeconds: 600\n"), "\(changed)")
-        #expect(late.isOneSentenceOfEach && late.errors.contains("Read the object again"), "\(late.errors)")
+        #expect(late.isOneSentenceOfEach && late.errors.contains("Check the current state"), "\(late.errors)")
         #expect(again.contains("voter replacement  after 90s without contact"), "\(again)")
         #expect(impossible.isOneSentenceOfEach && impossible.errors.contains("Choose 1, 3, 5 or 7."), "\(impossible.errors)")
         #expect(nothing.status == 2 && nothing.errors.contains("--voter-replacement"), "\(nothing.errors)")

@@ -41,6 +41,6 @@ struct LoginTests {
         #expect(events.output.contains("operator eva"), "\(events)")
         #expect(ended.output == "You are logged out.\n", "\(ended)")
         #expect(try ovm("vm ls", file).errors.contains("You are not logged in"))
-        #expect(try ovm("vm ls", copy).errors.contains("does not know this bearer token"))
+        #expect(try ovm("vm ls", copy).errors.contains("has expired or is unknown"))
     }
 }

@@ -117,7 +117,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
                 try await group.waitForAll()
             }
             #expect(finished.value == 1)
-            #expect(await failure { try await near.write([1]) } == "No more data can be sent, because the transfer is already closed.")
+            #expect(await failure { try await near.write([1]) } == "The connection to server server2 is already closed.")
             near.close(nil)
             far.close(nil)
             try await eventually("the connection stays open") { await scene.receiving.transfers == 0 }
@@ -198,7 +198,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let unknown = try Scene.transfer(with: 9)
             #expect(
                 await failure { try await scene.sending.network.openTransfer(unknown) }
-                    == "The source server does not know the address of target server 9.")
+                    == "The source server does not know the address of the target server.")
 
             let network = scene.sending.network
             let calling = Task { await failure { try await network.openTransfer(there) } }
@@ -283,7 +283,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             #expect(await reading.value != nil)
             var told: String?
             while told == nil { told = await failure { try await near.write([2]) } }
-            #expect(told == "Server server2 ended the transfer: The agent is stopping.")
+            #expect(told == "Server server2 ended the transfer: The target server's agent is stopping.")
         }
     }
 

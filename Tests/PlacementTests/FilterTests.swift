@@ -176,8 +176,8 @@ struct FilterTests {
         }
         #expect(
             reasons == [
-                "gamma": "has CPUs that lack pse, which the guest had on server alpha",
-                "delta": "has CPUs from a different vendor (B) than server alpha, where the guest ran",
+                "gamma": "lacks CPU features that the guest got from server alpha (pse)",
+                "delta": "has B CPUs, but the guest needs the same CPU vendor as on server alpha",
             ])
     }
 

@@ -45,8 +45,8 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(3))
         #expect(
             Self.refusals(decision) == [
-                "alpha": "kept-apart: hosts web01, which rule spread keeps apart from this virtual machine",
-                "beta": "kept-apart: hosts web02 and 2 more, which rule spread keeps apart from this virtual machine",
+                "alpha": "kept-apart: hosts web01, which must stay apart from this virtual machine (rule spread)",
+                "beta": "kept-apart: hosts web02 and 2 more, which must stay apart from this virtual machine (rule spread)",
             ])
     }
 
@@ -57,8 +57,8 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(2))
         #expect(
             Self.refusals(decision) == [
-                "alpha": "kept-together: does not host db01 (on beta), which rule pair keeps together with this virtual machine",
-                "gamma": "kept-together: does not host db01 (on beta), which rule pair keeps together with this virtual machine",
+                "alpha": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule pair)",
+                "gamma": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule pair)",
             ])
     }
 
@@ -143,7 +143,7 @@ struct RuleTests {
 
         #expect(texts.allSatisfy { !$0.isEmpty && !$0.contains("secret") })
         #expect(
-            texts[0].hasSuffix("that a rule keeps \(kind == .affinity ? "together with" : "apart from") this virtual machine"))
+            texts[0].hasSuffix("\(kind == .affinity ? "together with" : "apart from") this virtual machine because of a rule"))
         #expect(texts[2] == "cannot open /a, which another virtual machine uses")
         #expect(decision.naming(machines: { _ in true }, rules: { _ in true }) == decision)
     }

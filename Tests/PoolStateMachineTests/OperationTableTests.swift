@@ -37,7 +37,7 @@ struct OperationTableTests {
 
     private static let participles: [MachineOperation: String] = [
         .start: "started", .stop: "stopped", .reboot: "rebooted", .pause: "paused", .unpause: "unpaused", .resize: "resized",
-        .delete: "deleted", .resetStatus: "reset from the status Error", .suspend: "suspended", .resume: "resumed", .migrate: "migrated",
+        .delete: "deleted", .resetStatus: "reset to PoweredOff", .suspend: "suspended", .resume: "resumed", .migrate: "migrated",
         .changeDevices: "reconfigured", .rename: "renamed",
     ]
 

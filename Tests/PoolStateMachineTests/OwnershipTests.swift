@@ -38,7 +38,7 @@ struct OwnershipTests {
         let named = pool.scene.apply(try definition(.numbered(pool.lab)), by: both)
 
         expectRefused(unnamed, .invalidValue)
-        #expect(Self.message(unnamed)?.contains("`ovm vm create --group shop`") == true)
+        #expect(Self.message(unnamed)?.contains("`--group shop`") == true)
         expectRefused(foreign, .groupNotFound)
         guard case .done(.machine(let id)) = named else { throw SceneError(outcome: named) }
         #expect(pool.scene.state.machines[id]?.group == pool.lab)

@@ -24,7 +24,7 @@ struct RuleChangeTests {
         #expect(scene.state.digest != before)
         #expect(scene.state.inconsistency == nil)
         let event = try #require(scene.state.events.events.last { $0.kind == "rule-changed" })
-        #expect(event.text == "Rule spread was changed (from soft to hard; c added). The rule now keeps a, b, c apart.")
+        #expect(event.text == "Rule spread was changed (from soft to hard; c added). The rule now keeps a, b and c apart.")
         #expect(event.object == "spread" && event.objectKind == "rule")
     }
 
@@ -104,8 +104,8 @@ struct RuleChangeTests {
         #expect(machine.changedAt == scene.state.appliedIndex)
         let texts = scene.state.events.events.suffix(3).map(\.text)
         #expect(texts[0].hasSuffix("; added to rule spread; removed from rule near."))
-        #expect(texts[1] == "Rule spread was changed (c added). The rule now keeps a, b, c apart.")
-        #expect(texts[2] == "Rule near was changed (c removed). The rule now keeps a, b together if possible.")
+        #expect(texts[1] == "Rule spread was changed (c added). The rule now keeps a, b and c apart.")
+        #expect(texts[2] == "Rule near was changed (c removed). The rule now keeps a and b together if possible.")
         #expect(scene.apply(.changeMachine(machines[2], MachineChange(addedRules: [.numbered(spread)]))) == .done(.none))
         #expect(scene.state.machines[machines[2]]?.changedAt != scene.state.appliedIndex)
     }

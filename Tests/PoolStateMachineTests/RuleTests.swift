@@ -19,7 +19,7 @@ struct RuleTests {
         guard case .refused(let refusal) = outcome else { return }
         #expect(
             refusal.message.contains(
-                "alpha hosts a, which rule spread keeps apart from this virtual machine; beta hosts b, which rule spread keeps"))
+                "alpha hosts a, which must stay apart from this virtual machine (rule spread); beta hosts b, which must stay"))
     }
 
     @Test("a member on an unreachable server still counts there")

@@ -21,7 +21,7 @@ struct ShrinkingServerTests {
         let start = scene.apply(.startMachine(other))
 
         #expect(sentence.contains("CPUs and 2500 MiB of memory for virtual machines"), "\(sentence)")
-        #expect(sentence.contains("The server has 500 MiB too little memory: its virtual machines need 3000 MiB."), "\(sentence)")
+        #expect(sentence.contains("Its virtual machines need 3000 MiB, which is 500 MiB more than is available."), "\(sentence)")
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == Mebibytes(500))
         #expect(scene.state.machines[running] == before)
         expectRefused(start, .noServerFits)
@@ -39,7 +39,7 @@ struct ShrinkingServerTests {
         let enough = Self.change(&scene, total: 5_000)
         let more = Self.change(&scene, total: 6_000)
 
-        #expect(less.contains("has 400 MiB too little memory"), "\(less)")
+        #expect(less.contains("400 MiB more than is available"), "\(less)")
         #expect(
             enough.hasSuffix("machines. The server has enough memory again for its virtual machines, which need 3000 MiB."), "\(enough)")
         #expect(more.hasSuffix("of memory for virtual machines."), "\(more)")
@@ -55,8 +55,8 @@ struct ShrinkingServerTests {
         scene.open(PoolScene.one, facts: PoolScene.facts(total: 4_500))
         booted.open(PoolScene.one, boot: 2, facts: PoolScene.facts(total: 4_500))
 
-        #expect(scene.state.events.events.last?.text.contains("has 500 MiB too little memory") == true)
+        #expect(scene.state.events.events.last?.text.contains("500 MiB more than is available") == true)
         #expect(booted.state.overcommittedMemory(on: PoolScene.one) == .zero)
-        #expect(!booted.state.events.events.contains { $0.text.contains("too little memory") })
+        #expect(!booted.state.events.events.contains { $0.text.contains("more than is available") })
     }
 }

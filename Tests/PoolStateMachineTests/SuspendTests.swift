@@ -223,7 +223,7 @@ struct SuspendTests {
         pool.scene.open(server, boot: 9)
 
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("the next start will boot the guest"))
+        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("The next start will boot the guest"))
         _ = try pool.scene.start(pool.id)
         #expect(try pool.machine.placement?.image == nil)
     }

@@ -102,7 +102,7 @@ struct FolderTests {
             #expect(
                 result == .failed(cause: "The simulated host could not be reached, so nothing was done: No such file or directory."))
             #expect(
-                await messageOfListing(client).hasPrefix("The hypervisor does not answer: No such file or directory. Check that it runs"))
+                await messageOfListing(client).hasPrefix("The hypervisor does not answer: No such file or directory. Check that the"))
         }
     }
 

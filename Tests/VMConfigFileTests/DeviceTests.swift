@@ -126,7 +126,7 @@ struct DeviceTests {
     func refusedDictionary(_ line: String) {
         let message = refusal("name = 't'\n\(line)")
 
-        #expect(message?.contains("Write a word for the parameter, and a value without commas.") == true, "\(message ?? "accepted")")
+        #expect(message?.contains("Write the value without commas.") == true, "\(message ?? "accepted")")
     }
 
     @Test("trust is written as xl's flag, and a VLAN keeps its leading zeros")

@@ -62,7 +62,7 @@ struct GrammarTests {
         "text that is not a literal is refused with its position",
         arguments: [
             ("a = os.environ['x']", "1:5: Found the expression os.environ[...]."), ("a = f'x'", "1:5: Found a formatted string"),
-            ("import os", "1:1: Found the statement import."), ("print('a')", "1:1: Found the statement print"),
+            ("import os", "1:1: Found the Python statement `import`."), ("print('a')", "1:1: Found the Python statement `print`"),
             ("os.system('x')", "1:1: Found the call os.system(...)."), ("a = 512 * 2", "1:9: Found the operator \"*\""),
             ("a = 'x' % 3", "1:9: Found the operator \"%\""), ("a = 1 if b else 2", "1:7: Found the operator \"if\""),
             ("a = 'x'.upper()", "1:8: Found the operator \".\""), ("a = web01", "1:5: Found the word web01 without quotes."),
@@ -79,8 +79,8 @@ struct GrammarTests {
             ("a = '\\x4'", "1:6: Found an invalid escape"),
             ("a = '\\ud800'", "1:6: Found an invalid escape"), ("a = '\\xff'", "1:5: Found a string whose escapes are not UTF-8."),
             ("a = '\\0'", "1:6: Found an invalid escape"), ("a = { 1 }", "1:9: Found \"}\"."),
-            ("a = 'x'; a += [1]", "1:15: Found a value that += cannot add"),
-            ("a = 5; a += 5", "1:13: Found a value that += cannot add"),
+            ("a = 'x'; a += [1]", "1:15: Found a value that cannot be appended"),
+            ("a = 5; a += 5", "1:13: Found a value that cannot be appended"),
             ("a = -", "1:5: Found the invalid number \"-\""), ("\u{1}", "1:1: Found \"\\u{1}\"."),
         ])
     func refused(_ text: String, _ expected: String) {

@@ -42,7 +42,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .closedDuringHandshake:
             "The peer closed the connection during the TLS handshake. Check that the peer's agent runs and that the port is right."
         case .truncated:
-            "The connection ended unexpectedly, so the last data of the peer may be missing. Check whether the peer still runs."
+            "The connection ended unexpectedly, so some data may be missing. Check that the other side is still running."
         case .protocolViolated(let queue):
             "The peer violated the TLS protocol\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
         case .tooMuchBuffered(let limit):

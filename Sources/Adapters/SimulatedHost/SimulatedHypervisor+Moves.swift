@@ -184,13 +184,13 @@ struct TravellingText: Sendable {
                 while let line = try lines.next() {
                     if line.readableBytesView.allSatisfy({ $0 == UInt8(ascii: " ") }) { continue }
                     guard found == nil, let document = HostLine.decode(TravellingDocument.self, from: line) else {
-                        throw DocumentFault("it is not a domain")
+                        throw DocumentFault("the data has an unknown format")
                     }
                     _ = try document.domain()
                     found = document
                 }
             } catch {
-                throw TransferFailure("The received data is not the domain of a simulated host: \(error.reason).")
+                throw TransferFailure("The target server cannot read the domain of a simulated host: \(error.reason).")
             }
         }
         guard let found else { throw TransferFailure("The stream ended before the domain of a simulated host arrived.") }

@@ -62,7 +62,7 @@ struct TravellingDocument: Codable, Hashable, Sendable {
             nanoseconds >= 0
         else { throw DocumentFault("a size is outside the limits") }
         let end = endAsked.map { DomainEnd(rawValue: $0) }
-        if case .some(nil) = end { throw DocumentFault("the requested end of a guest is unknown") }
+        if case .some(nil) = end { throw DocumentFault("the pending request is neither a shutdown nor a reboot") }
         return TravellingDomain(
             name: name, uuid: uuid, memory: Mebibytes(memory), virtualCPUs: virtualCPUs, disks: disks, interfaces: interfaces,
             hasRun: .nanoseconds(nanoseconds), endAsked: end ?? nil)

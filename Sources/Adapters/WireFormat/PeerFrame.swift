@@ -65,7 +65,8 @@ package enum PeerFrameCoding {
     /// - Returns: the frame's bytes, without its length.
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
-        case .message(.newerEntries), .message(.newerCommittedEntry): throw WireError("A log entry of a newer agent cannot be forwarded.")
+        case .message(.newerEntries), .message(.newerCommittedEntry):
+            throw WireError("This agent is too old to forward a log entry that a newer agent wrote.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

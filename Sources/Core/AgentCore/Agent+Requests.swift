@@ -139,8 +139,9 @@ extension Agent {
     /// second one changes nothing.
     mutating func say(_ command: PoolCommand, as principal: Principal, _ effects: inout [AgentEffect]) {
         let entry = PoolEntry(command: command, principal: principal, proposedAt: now.wall)
-        if let refusal = entry.refusalOfSize {
-            if !duties.wasWarnedOfSize { effects.append(.notice(.error, "This server cannot report to the pool. \(refusal.message)")) }
+        if entry.refusalOfSize != nil {
+            let size = "The report is too large: \(entry.approximateSize) bytes, limit \(PoolLimits.entryBytes)."
+            if !duties.wasWarnedOfSize { effects.append(.notice(.error, "This server cannot report to the pool. \(size)")) }
             duties.wasWarnedOfSize = true
             return
         }
@@ -271,6 +272,6 @@ extension Agent {
     }
 
     private var noMasterCause: String { "no Server Pool Master was found in time" }
-    private var noSessionCause: String { session.loggedObstacle.map { "this server waits for an operator. \($0)" } ?? noMasterCause }
+    private var noSessionCause: String { session.loggedObstacle.map { "this server cannot accept changes. \($0)" } ?? noMasterCause }
     private var unknownCause: String { "the Server Pool Master did not confirm the change in time, but may still apply it" }
 }

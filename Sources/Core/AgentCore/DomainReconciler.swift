@@ -155,7 +155,7 @@ struct DomainReconciler: Sendable {
         return AgentView(
             pool: pass.identity.pool, server: pass.identity.server, session: pass.session, now: pass.now, isStopping: pass.isStopping,
             limits: pass.limits,
-            sighting: here.map { "it runs as the unmanaged domain \($0.domain) on this server" }
+            sighting: here.map { "a copy of it runs as the unmanaged domain \($0.domain) on this server" }
                 ?? state.sightingWords(of: machine.id),
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, releasedPaths: state.settings.releasedPaths)
     }

@@ -58,7 +58,7 @@ package enum MachineOperation: String, Hashable, Sendable, CaseIterable {
         case .changeDevices: "reconfigured"
         case .rename: "renamed"
         case .delete: "deleted"
-        case .resetStatus: "reset from the status Error"
+        case .resetStatus: "reset to PoweredOff"
         }
     }
 }
@@ -88,8 +88,7 @@ extension VirtualMachine {
         guard !allowedOperations.contains(operation) else { return }
         if operation == .start, status == .suspended { throw refusalOfImage("started") }
         let server = placement.map { servers[$0.server] }
-        let isLost = status == .unknown && server?.isHeard == false
-        let place = server.map { isLost ? ", because server \($0.name) is unreachable" : " on server \($0.name)" } ?? ""
+        let place = server.map { whereabouts(on: $0) } ?? ""
         throw Refused(
             .machineStateForbids,
             """
@@ -98,7 +97,17 @@ extension VirtualMachine {
             """)
     }
 
+    /// The words after the status.
+    private func whereabouts(on server: ServerView) -> String {
+        if status == .error { return ", and its domain still exists on server \(server.name)" }
+        guard status == .unknown else { return " on server \(server.name)" }
+        return server.isHeard ? ", although server \(server.name) is reachable" : ", because server \(server.name) is unreachable"
+    }
+
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {
+        if operation == .rename || operation == .delete, status == .suspended {
+            return "First resume the machine (`ovm vm resume \(name)`), then stop it."
+        }
         if operation == .rename || operation == .delete, step(towards: operation) == .stop {
             return "Stop the machine first: `ovm vm stop \(name)`."
         }

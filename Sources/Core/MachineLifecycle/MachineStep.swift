@@ -144,7 +144,8 @@ extension PoolTaskKind {
     /// The kind within a sentence.
     package var words: String {
         switch self {
-        case .changeDevice: "change of devices"
+        case .changeDevice: "device change"
+        case .migrate: "migration"
         default: rawValue
         }
     }
@@ -173,6 +174,9 @@ package struct ServerView: Sendable {
         let start = "Start the agent of server \(name) (`systemctl start ovm-agent`)"
         return hasMaster ? "\(start), or switch that server off and run `ovm server declare-dead \(name)`." : "\(start)."
     }
+
+    /// `cureOfSilence` for a text that has not mentioned the silence yet.
+    package var silenceAndCure: String { mustJoinAgain ? cureOfSilence : "Server \(name) does not respond. \(cureOfSilence)" }
 }
 
 /// The pool's servers by number.

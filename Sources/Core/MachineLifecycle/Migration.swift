@@ -19,8 +19,8 @@ extension VirtualMachine {
             throw Refused(
                 .machineStateForbids,
                 """
-                Virtual machine \(name) cannot migrate: other servers have not yet deleted the leftovers of \(leftovers.count) earlier \
-                migrations. Start the agents on those servers, wait until they have deleted the leftovers, then try again.
+                Virtual machine \(name) cannot migrate: \(leftovers.count) earlier migrations have not been cleaned up yet. Start the \
+                agents on the servers that `ovm vm show \(name)` lists under "leftovers on", then try again.
                 """)
         }
     }
@@ -129,7 +129,7 @@ extension VirtualMachine {
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
         case nil: return failed("The migrated domain is missing on the target server.")
-        default: return failed("The migrated domain was not paused on the target server, as the migration requires.")
+        default: return failed("The migrated domain should be paused on the target server, but it is not.")
         }
     }
 
@@ -155,8 +155,7 @@ extension MachineStep {
         note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) \(end): \(cause)")
         guard machine.status == .migrating else { return }
         // The guest may still be suspended for the last part of the transfer. Its server reports when it runs again.
-        explain(
-            "The guest is resuming on server \(server.name), because the migration to server \(target) \(end): \(cause)", isNoted: false)
+        explain("Server \(server.name) keeps the virtual machine. The migration to server \(target) \(end): \(cause)", isNoted: false)
     }
 
     /// Marks the target's copy of the guest as a leftover, so that the target deletes it.
@@ -178,7 +177,7 @@ extension MachineAction {
         case .suspend: "suspend"
         case .migrate: "migration"
         case .resize: "resize"
-        case .changeDevice: "change of devices"
+        case .changeDevice: "device change"
         }
     }
 }

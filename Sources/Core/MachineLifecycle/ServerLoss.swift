@@ -29,7 +29,7 @@ extension VirtualMachine {
     package func serverHeard(_ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let order = placement?.order, order.task != nil || order.isWaiting else { return step }
-        let cause = "Server \(step.server.name) is working on the task."
+        let cause = "Server \(step.server.name) is carrying out the requested \(order.action.noun)."
         step.proceed(cause: cause)
         guard order.isWaiting else { return step }
         step.machine.placement?.order?.isWaiting = false
@@ -54,7 +54,7 @@ extension VirtualMachine {
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
         let loss =
             placement.image == nil
-            ? "" : " The guest was being resumed. Its memory image may be outdated, so the next start will boot the guest instead."
+            ? "" : " A resume was in progress, so the saved memory may be outdated. The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step
     }

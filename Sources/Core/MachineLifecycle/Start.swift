@@ -41,7 +41,8 @@ extension VirtualMachine {
         if former.end != nil || step.machine.placement?.order?.status != nil {
             if wasUnknown { step.explain("Server \(server.name) is reachable again.") }
         } else if wasUnknown {
-            step.explain("Server \(server.name) is reachable again. The virtual machine kept running.")
+            let state = isPaused ? "The guest is paused there." : "The virtual machine kept running."
+            step.explain("Server \(server.name) is reachable again. \(state)")
         } else if isPaused {
             step.explain("The guest is paused on server \(server.name).")
         } else if former.session != server.session {

@@ -43,7 +43,7 @@ extension VirtualMachine {
             .machineStateForbids,
             """
             Virtual machine \(name) cannot be \(participle): it is \(status.rawValue), and its saved memory would be lost. \
-            \(advice), or discard its memory (`ovm vm stop \(name) --force`).
+            \(advice), or discard the saved memory (`ovm vm stop \(name) --force`).
             """)
     }
 
@@ -103,12 +103,12 @@ extension MachineStep {
     }
 
     fileprivate mutating func forget(_ image: SuspendedImage, _ rest: String) {
-        endTask(.done, cause: "The memory image was discarded. \(rest)")
+        endTask(.done, cause: "The guest can no longer be resumed from its memory image. \(rest)")
         machine.phase = .off(.stopped)
-        explain("The memory image was discarded. \(rest)", isNoted: false)
+        explain("The guest can no longer be resumed from its memory image. \(rest)", isNoted: false)
         note(
             .machineImageDiscarded,
-            "The memory image of virtual machine \(machine.name) on \(image.storage(servers)) was discarded. \(rest)")
+            "Virtual machine \(machine.name) can no longer be resumed from its memory image on \(image.storage(servers)). \(rest)")
     }
 }
 

@@ -144,12 +144,14 @@ extension PlacementRefusal {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
-                return "Use another disk. An administrator can look up the machine that uses this disk: ovm vm explain \(machine)."
+                return "Replace the disk that is in use. An administrator can see who uses it: ovm vm explain \(machine)."
             }
-            guard !holder.isSuspended else { return "Resume that machine, then stop it: ovm vm resume \(holder.name)." }
+            guard !holder.isSuspended else {
+                return "To free the disk, resume \(holder.name), then stop it: ovm vm resume \(holder.name)."
+            }
             return """
-                Two virtual machines can share a disk only with the access mode w! in both vm.cfg files. If the machines should not share \
-                the disk, stop the other machine first: ovm vm stop \(holder.name).
+                To share a disk with \(holder.name), set the access mode w! in both vm.cfg files. Otherwise stop \(holder.name) first: \
+                ovm vm stop \(holder.name).
                 """
         case .diskElsewhere(let path, _):
             return """
@@ -169,8 +171,8 @@ extension PlacementRefusal {
                 """
         case .storageNotMounted(let root):
             return """
-                Mount \(root) on the servers, or wait until that storage responds. If the disks were moved to other storage, run ovm vm \
-                stop \(machine) before you start the virtual machine.
+                Mount \(root), or wait until that storage responds. If the disks are no longer on shared storage, cancel the machine's \
+                automatic start: ovm vm stop \(machine).
                 """
         default: return nil
         }
@@ -182,7 +184,7 @@ extension PlacementRefusal {
             return "To check whether servers share a SAN disk, compare the disk's identity in the output of ovm server show."
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
-        return "If several servers share this folder, make it a repository: ovm storage add \(folder.shellWord)."
+        return "If several servers share the folder \(folder), make it a repository: ovm storage add \(folder.shellWord)."
     }
 }
 

@@ -168,10 +168,10 @@ package enum PlacementRefusal: Hashable, Sendable {
     private static let namedFeatures = 8
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
-        if let vendor = gap.vendor { return "has CPUs from a different vendor (\(vendor)) than server \(server), where the guest ran" }
+        if let vendor = gap.vendor { return "has \(vendor) CPUs, but the guest needs the same CPU vendor as on server \(server)" }
         let rest = gap.features.count - namedFeatures
-        let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more features" : "")
-        return "has CPUs that lack \(names), which the guest had on server \(server)"
+        let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
+        return "lacks CPU features that the guest got from server \(server) (\(names))"
     }
 
     /// The reason with its figures, as a text that follows a server's name.
@@ -182,7 +182,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .leftOut: "was excluded"
         case .inMaintenance: "is in maintenance"
         case .lost: "is unreachable"
-        case .stopped: "has a stopped agent"
+        case .stopped: "is unavailable, because its agent is stopped"
         case .joining: "is still joining the pool"
         case .dead: "was declared dead"
         case .withoutRole: "does not hold the Virtual Machine Server role"

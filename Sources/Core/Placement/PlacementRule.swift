@@ -77,14 +77,14 @@ package struct RuleConflict: Hashable, Sendable {
 
     /// The reason for refusing a server, as a text that follows its name.
     package var refusal: String {
-        let rule = rule.map { "rule \($0)" } ?? "a rule"
+        let reason = rule.map { "(rule \($0))" } ?? "because of a rule"
         switch kind {
         case .antiAffinity:
-            return machines.map { "hosts \($0), which \(rule) keeps apart from this virtual machine" }
-                ?? "hosts a virtual machine that \(rule) keeps apart from this virtual machine"
+            return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
+                ?? "hosts a virtual machine that must stay apart from this virtual machine \(reason)"
         case .affinity:
-            return machines.map { "does not host \($0)\(place), which \(rule) keeps together with this virtual machine" }
-                ?? "does not host the virtual machines that \(rule) keeps together with this virtual machine"
+            return machines.map { "does not host \($0)\(place), which must stay together with this virtual machine \(reason)" }
+                ?? "does not host the virtual machines that must stay together with this virtual machine \(reason)"
         }
     }
 
@@ -101,6 +101,7 @@ package struct RuleConflict: Hashable, Sendable {
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more" : "\($0)" } }
     private var place: String {
         guard let server else { return "" }
-        return count > 1 ? " (the first is on \(server))" : " (on \(server))"
+        guard count > 1, let machine else { return " (on \(server))" }
+        return " (\(machine) is on \(server))"
     }
 }

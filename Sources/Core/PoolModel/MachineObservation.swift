@@ -58,7 +58,7 @@ extension MachineStopReason {
         case .poweredOffItself: "The guest powered itself off."
         case .rebootedItself: "The guest rebooted itself."
         case .crashed: "The guest crashed."
-        case .vanished: "The domain is gone, and the hypervisor does not report why."
+        case .vanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why."
         case .startFailed: "The start failed."
         case .startInterrupted: "The agent stopped while it was starting the virtual machine. The virtual machine is not running."
         }

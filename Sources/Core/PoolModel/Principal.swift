@@ -11,6 +11,11 @@ package enum Principal: Hashable, Sendable, CustomStringConvertible {
     /// The Server Pool Master, for its own decisions (reachability, membership).
     case master(ServerID)
 
+    /// The principal at the start of a sentence.
+    package var subject: String {
+        if case .operator(let name, _, _) = self { "Account \(name)" } else { description }
+    }
+
     /// `operator NAME`, `server 3`, `root 3`, `token 7`, `master 1`.
     package var description: String {
         switch self {

@@ -11,7 +11,7 @@ extension PoolState {
 
     func checkIsNew(_ digest: SHA256Digest) throws(Refused) {
         guard accountsByToken[digest] == nil else {
-            throw Refused(.accountTokenTaken, "An account already has this token. Create a new token.")
+            throw Refused(.accountTokenTaken, "The new token is identical to an existing one. Create a new token.")
         }
     }
 
@@ -67,7 +67,8 @@ extension PoolState {
 
     mutating func removeToken(_ number: LogIndex, of account: Account, _ entry: PoolEntry) throws(Refused) {
         guard let token = account.tokens.first(where: { $0.number == number }) else {
-            throw Refused(.tokenNotFound, "Account \(account.name) has no token \(number). List its tokens to see their numbers.")
+            throw Refused(
+                .tokenNotFound, "Account \(account.name) has no token \(number). List its tokens: `ovm account token ls \(account.name)`.")
         }
         var changed = account
         changed.tokens.removeAll { $0.number == number }

@@ -168,7 +168,8 @@ extension PoolState {
             if kept.request == idempotency.request { return kept.outcome }
             return .refused(
                 PoolRefusal(
-                    .idempotencyKeyReused, "This Idempotency-Key was used for another request. Use a new UUID for each request."))
+                    .idempotencyKeyReused,
+                    "This Idempotency-Key was already used for a different request. Use a new UUID for each request."))
         }
         // After a clock was ahead, pool time stands still, and all later keys seem new.
         let isStandingStill = poolTime.milliseconds - PoolLimits.leastIdempotencyMilliseconds > entry.proposedAt.milliseconds

@@ -35,7 +35,11 @@ extension PoolState {
     }
 
     static func notAllowed(_ entry: PoolEntry) -> Refused {
-        Refused(.notAllowed, "\(entry.principal) may not do this. Use an account that has the required role.")
+        Refused(.notAllowed, "\(entry.principal.subject) may not do this. Use an account that has the required role.")
+    }
+
+    static func notOwner(_ entry: PoolEntry) -> Refused {
+        Refused(.notAllowed, "\(entry.principal.subject) may not do this. Ask the owner or a manager.")
     }
 
     /// - Parameter role: the role of the entry's principal.

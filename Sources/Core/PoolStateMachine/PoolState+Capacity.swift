@@ -20,9 +20,8 @@ extension PoolState {
         var consequence = ""
         if missing > .zero {
             consequence = """
-                 The server has \(missing) too little memory: its virtual machines need \(reserved.memory). These machines keep running, \
-                but no others can start on the server until memory is free. Number of virtual machines on the server: \
-                \(reserved.machines).
+                 Its virtual machines need \(reserved.memory), which is \(missing) more than is available. They keep running, but no \
+                others can start on the server until memory is free. Number of virtual machines on the server: \(reserved.machines).
                 """
         } else if former > .zero {
             consequence = " The server has enough memory again for its virtual machines, which need \(reserved.memory)."

@@ -33,12 +33,12 @@ extension PoolState {
         var kept = change.requirements
         kept.endActions = machine.requirements.endActions
         guard change.keepsDomain, kept == machine.requirements else {
-            let cure = machine.status == .suspended ? "Resume it, then stop it: `ovm vm resume" : "Stop it first: `ovm vm stop"
+            let cure = machine.status == .suspended ? "Resume it (`ovm vm resume \(machine.name)`), then stop it" : "Stop it first"
             throw Refused(
                 .machineStateForbids,
                 """
                 Virtual machine \(machine.name) is \(machine.status.rawValue), but this configuration change is possible only while the \
-                machine is off. \(cure) \(machine.name)`.
+                machine is off. \(cure): `ovm vm stop \(machine.name)`.
                 """)
         }
         return change.requirements

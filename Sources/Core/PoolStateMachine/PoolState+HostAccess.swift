@@ -15,33 +15,36 @@ extension PoolState {
         to settings: [String]?, _ disks: [MachineDisk], creating plan: [PlannedVolume] = [], _ entry: PoolEntry
     ) throws(Refused) {
         guard !mayReachHosts(entry.principal) else { return try checkVolumes(at: disks) }
-        let settings = settings ?? ["the agent that received the request is too old to list these settings"]
+        guard let settings else {
+            throw Refused(
+                .administratorNeeded,
+                """
+                The agent that received the request is too old to check the configuration. Ask an administrator to update that agent, or \
+                to make this change.
+                """)
+        }
         let created = Set(plan.map { path(of: $0.volume) })
         let others = disks.filter { !created.contains(StoragePath.normalized($0.path)) }
         let foreign = others.filter { !mayName($0, entry) }.map(\.path)
-        var (refused, steps): ([String], [String]) = ([], [])
-        if !settings.isEmpty {
-            refused.append("settings that give access to the server itself (\(Self.list(settings)))")
-            steps.append("remove these settings")
-        }
-        if !foreign.isEmpty {
-            refused.append("disks on storage that is not released to users (\(Self.list(foreign)))")
-            let released = self.settings.releasedPaths
-            var choices = released.isEmpty ? [] : ["use disks in \(Self.list(released))"]
-            if !repositories.isEmpty { choices.append("create a disk with `ovm disk create`") }
-            if !choices.isEmpty { steps.append(choices.joined(separator: " or ")) }
-        }
-        guard !refused.isEmpty else {
+        guard !settings.isEmpty || !foreign.isEmpty else {
             try checkVolumes(at: disks)
             return try requireNoForeignDisk(others, entry)
         }
-        let release = foreign.isEmpty ? "" : " An administrator can also release the storage to users with `ovm pool set --release FOLDER`."
-        throw Refused(
-            .administratorNeeded,
-            """
-            Only an administrator may choose \(refused.joined(separator: " or ")). You can \(steps.joined(separator: " and "))\
-            \(steps.isEmpty ? "" : ", or ")ask an administrator to make this change.\(release)
-            """)
+        guard !foreign.isEmpty else {
+            throw Refused(
+                .administratorNeeded,
+                """
+                Only an administrator may choose settings that give access to the server itself (\(Self.list(settings))). You can remove \
+                these settings, or ask an administrator to make this change.
+                """)
+        }
+        let released = self.settings.releasedPaths
+        var sentences = ["Only an administrator may use \(Self.list(foreign)) as a disk."]
+        if !settings.isEmpty { sentences.append("These settings also need an administrator: \(Self.list(settings)).") }
+        if !released.isEmpty { sentences.append("You can use disks in \(Self.list(released)).") }
+        if !repositories.isEmpty { sentences.append("To get a new disk, run `ovm disk create`.") }
+        sentences.append("An administrator can make this change for you, or open a folder to users with `ovm pool set --release FOLDER`.")
+        throw Refused(.administratorNeeded, sentences.joined(separator: " "))
     }
 
     /// Whether a person may choose everything in a configuration. Such a person is root on every server. A manager is not, and neither is
@@ -54,10 +57,11 @@ extension PoolState {
         for disk in disks {
             guard let volume = volumes.at(disk.path) else { continue }
             guard volume.kind == .disk || !disk.access.isWritten else {
+                let kind = volume.kind == .iso ? "a CD image" : volume.kind == .package ? "an uploaded package" : "a disk of a template"
                 throw Refused(
                     .volumeStateForbids,
                     """
-                    Volume \(volume.name) is read-only, because it is of kind \(volume.kind.rawValue). Set the \
+                    Volume \(volume.name) is read-only, because it is \(kind). Set the \
                     access of the disk to r (read-only), or use a copy of the volume.
                     """)
             }

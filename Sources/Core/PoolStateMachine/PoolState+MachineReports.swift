@@ -72,13 +72,13 @@ extension PoolState {
             if case .suspended(let image) = machine.phase { image.server == server.id && image.root == nil } else { false }
         }
         guard let machine = held.first else { return }
-        let resumption = directory[server.id].isHeard ? "Resume that machine" : "Bring the server back and resume that machine"
+        let resumption = directory[server.id].isHeard ? "Resume" : "Bring the server back and resume"
         throw Refused(
             .serverInUse,
             """
             Server \(server.name) cannot be removed: its local disk holds the memory image of the suspended virtual machine \
-            \(machine.name)\(held.count > 1 ? " and of \(held.count - 1) more" : ""). \
-            \(resumption), or discard the memory image: `ovm vm stop \(machine.name) --force`.
+            \(machine.name)\(held.count > 1 ? " (one of \(held.count) such machines)" : ""). \
+            \(resumption) \(machine.name), or discard its memory image: `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

@@ -115,7 +115,7 @@ extension PoolState {
         return (server, decision)
     }
 
-    /// The reasons against all servers. Servers with the same reason are named together: `each of alpha and beta is in maintenance`.
+    /// The reasons against all servers. Servers with the same reason are named together: `alpha is in maintenance (likewise beta)`.
     private static func reasons(of decision: PlacementDecision) -> String {
         var groups: [(message: String, servers: [String])] = []
         for verdict in decision.verdicts {
@@ -126,11 +126,12 @@ extension PoolState {
                 groups.append((refusal.message, [verdict.name.text]))
             }
         }
-        let reasons = groups.map { group in
-            guard let last = group.servers.last, group.servers.count > 1 else { return "\(group.servers.joined()) \(group.message)" }
-            let others = group.servers.dropLast()
-            let names = others.count > 7 ? "\(others.prefix(7).joined(separator: ", ")) and \(others.count - 6) more" : nil
-            return "each of \(names ?? "\(others.joined(separator: ", ")) and \(last)") \(group.message)"
+        let reasons = groups.map { group -> String in
+            let reason = "\(group.servers.prefix(1).joined()) \(group.message)"
+            let others = group.servers.dropFirst()
+            guard !others.isEmpty else { return reason }
+            let rest = others.count > 7 ? " and \(others.count - 7) more" : ""
+            return "\(reason) (likewise \(others.prefix(7).joined(separator: ", "))\(rest))"
         }
         let shown = reasons.prefix(8).joined(separator: "; ")
         return reasons.count > 8 ? "\(shown); and \(reasons.count - 8) more" : shown
@@ -144,7 +145,7 @@ extension PoolState {
             return "\(verdict.name) \(score.smallest / 10_000) %"
         }
         let broken = shown.verdicts.first?.brokenRules.map { ". The chosen server \($0.concession)" } ?? []
-        return "Free resources that each server would have left with this machine: \(scores.joined(separator: ", "))\(broken.joined())"
+        return "Resources that would stay free on each server: \(scores.joined(separator: ", "))\(broken.joined())"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.
@@ -172,7 +173,7 @@ extension PoolState {
     /// - Parameter isForced: whether the machine may lose more than half of its memory.
     func checkResize(_ machine: VirtualMachine, to new: MachineRequirements, isForced: Bool) throws(Refused) {
         try machine.require(.resize, directory)
-        try machine.requireDevicesAtRest("resize it")
+        try machine.requireDevicesAtRest("resize the machine")
         guard new.memory >= min(Mebibytes(PoolLimits.runningMebibytes), machine.requirements.memory) else {
             throw Refused(
                 .invalidValue,
@@ -196,8 +197,8 @@ extension PoolState {
         throw Refused(
             .noServerFits,
             """
-            Server \(server.name) has no room for this change. Its virtual machines would need \(reserved.memory) of memory (available: \
-            \(facts.capacity)) and \(reserved.virtualCPUs) virtual CPUs (available: \(processors)). Choose less memory or \
+            Server \(server.name) has no room for this change. Its virtual machines would need \(reserved.memory) of memory (limit: \
+            \(facts.capacity)) and \(reserved.virtualCPUs) virtual CPUs (limit: \(processors)). Choose less memory or \
             fewer CPUs, or stop another virtual machine on that server.
             """)
     }

@@ -3,9 +3,7 @@ package import PoolModel
 // The owners and groups of virtual machines, and the quotas of the groups.
 extension PoolState {
     /// Chooses the group of a new machine, volume or template: the one that the definition names, or else the only group of its creator.
-    ///
-    /// - Parameter command: the command that creates such an object.
-    func group(of reference: GroupReference?, _ command: String, _ entry: PoolEntry) throws(Refused) -> GroupID? {
+    func group(of reference: GroupReference?, _ entry: PoolEntry) throws(Refused) -> GroupID? {
         if let reference { return try existingGroup(reference).id }
         guard case .operator(_, let id, _) = entry.principal, let account = accounts[id], let first = account.groups.first else {
             return nil
@@ -15,8 +13,8 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            Account \(account.name) is in several groups: \(names(of: account.groups)). Choose the group that will own the new object: \
-            `\(command) --group \(names(of: [first]))`.
+            Account \(account.name) is in several groups: \(names(of: account.groups)). Choose one of them, for example with \
+            `--group \(names(of: [first]))`.
             """)
     }
 

@@ -42,8 +42,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .poolRecovered,
             """
-            The pool was recovered from the data of server \(servers[survivor]?.name.text ?? "\(survivor)"). These servers were left out: \
-            \(told). Changes that only they had stored are lost.
+            The pool was recovered from the data of server \(servers[survivor]?.name.text ?? "\(survivor)"). Servers left out: \
+            \(told). Changes that were stored only on those servers are lost.
             """)
         for server in left {
             servers[server.id]?.leaveOut()
@@ -156,7 +156,7 @@ extension PoolState {
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append("An unreachable voting server is now replaced after \(now) s, instead of \(before) s.")
+            texts.append("An unreachable server now loses its vote to another server after \(now) s, instead of \(before) s.")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")

@@ -108,7 +108,7 @@ extension PoolState {
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)
             guard names.count == 2, names.allSatisfy({ NameRule.accepts(String($0), longest: 100) }) else {
-                throw Refused(.invalidValue, "The thin pool must be written as GROUP/POOL. `lvs` lists the thin pools of a server.")
+                throw Refused(.invalidValue, "Name the LVM volume group and the thin pool, as in vg0/thin. `lvs` lists both.")
             }
         }
         guard !repositories.values.contains(where: { $0.place.identity == place.identity }) else {
@@ -179,7 +179,7 @@ extension PoolState {
         let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
         if let template { throw refusal("template \(template) has a disk there", "Delete the template: `ovm template rm \(template)`.") }
         // No server can do these jobs. They must not keep a lost repository in the pool.
-        for job in jobs { giveUp(job, "Repository \(repository.name) was removed from the pool.", entry) }
+        for job in jobs { giveUp(job, "Repository \(repository.name) was removed from the pool before the task was done.", entry) }
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         storage.change { $0.repositories[repository.id] = nil }
         note(

@@ -254,7 +254,7 @@ extension PoolState {
                 Server \(server.name) cannot be removed, because it still has \
                 \(bound.count == 1 ? "1 virtual machine" : "\(bound.count) virtual machines"): \
                 \(names.joined(separator: ", "))\(bound.count > 5 ? " and \(bound.count - 5) more" : ""). \
-                \(view.isHeard ? "Migrate or stop each first: `ovm vm migrate \(first)` or `ovm vm stop \(first)`." : view.cureOfSilence)
+                \(view.isHeard ? "Migrate or stop each first: `ovm vm migrate \(first)` or `ovm vm stop \(first)`." : view.silenceAndCure)
                 """)
         }
         if let stray = server.strays.first {
@@ -262,7 +262,7 @@ extension PoolState {
                 .serverInUse,
                 """
                 Server \(server.name) last reported that virtual machine \(machines[stray.machine]?.name.text ?? "?") runs there as the \
-                unmanaged domain \(stray.domain). \(view.isHeard ? "Shut that domain down, then remove the server." : view.cureOfSilence)
+                unmanaged domain \(stray.domain). \(view.isHeard ? "Shut that domain down, then remove the server." : view.silenceAndCure)
                 """)
         }
         try requireNoImages(on: server)
@@ -346,7 +346,7 @@ extension PoolState {
             }
             guard servers[server]?.isRemoved == false else {
                 throw Refused(
-                    .tokenUsed, "The server that used this join token was removed from the pool. Create a new token for that server.")
+                    .tokenUsed, "This server has already used the join token, and was later removed from the pool. Create a new token.")
             }
             return .server(server)
         }
@@ -378,7 +378,7 @@ extension PoolState {
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
             throw Refused(
                 .serverNameTaken,
-                "Server \(known.name) already uses the data directory or key of the joining server. Join with an empty data directory.")
+                "The joining server has the same data directory or key as server \(known.name). Join with an empty data directory.")
         }
         guard active.count < PoolLimits.servers else {
             throw Refused(.tooManyServers, "The pool has reached its limit of \(PoolLimits.servers) servers. Remove one first.")

@@ -130,7 +130,7 @@ extension PoolState {
             .serverInUse,
             """
             Server \(server.name) is still running storage task \(job.id). \
-            \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.cureOfSilence)
+            \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.silenceAndCure)
             """)
     }
 

@@ -32,7 +32,7 @@ extension PoolState {
         let cure =
             server.isHeard
             ? "Shut the domain down on that server, for example with `xl shutdown \(sighting.domain)`, then try again."
-            : server.cureOfSilence
+            : server.silenceAndCure
         throw Refused(
             .machineSeenOutside,
             "Virtual machine \(machine.name) cannot be \(operation.participle): \(sighting.words). \(cure)")
@@ -134,6 +134,9 @@ extension PoolState {
         machines.touch(stray.machine, at: appliedIndex)
         note(
             entry, .machine, machine.name.text, .machineGoneOutside,
-            "The unmanaged domain \(stray.domain) of virtual machine \(machine.name) is gone from server \(server.name).")
+            """
+            An unmanaged copy of virtual machine \(machine.name) (domain \(stray.domain) on server \(server.name)) is gone. This does not \
+            change the status of \(machine.name) itself.
+            """)
     }
 }

@@ -32,11 +32,13 @@ extension PoolState {
         guard !definition.volumes.isEmpty, definition.volumes.allSatisfy({ $0.kind == .templateDisk }) else {
             throw Refused(
                 .invalidValue,
-                "A template needs at least one disk, and all its disks must be of kind template-disk. Choose a machine with disks.")
+                definition.volumes.isEmpty
+                    ? "A template needs at least one disk. Choose a machine that has a disk."
+                    : "A template can contain only template disks. Set the `kind` of each volume to `template-disk`.")
         }
         try check(definition.requirements)
         try requireHostAccess(to: definition.hostSettings, [], entry)
-        let owners = ObjectOwners(owner: entry.account, group: try group(of: definition.group, "ovm template create", entry))
+        let owners = ObjectOwners(owner: entry.account, group: try group(of: definition.group, entry))
         let plan = try plan(definition.volumes, owners, entry)
         // The volumes have been checked one by one. Only together are they approved.
         let isApproved = plan.allSatisfy(\.volume.isApproved)
@@ -84,7 +86,7 @@ extension PoolState {
             let name = template.name
             let news =
                 isApproved
-                ? "Template \(name) is now approved for all accounts." : "Template \(name) is no longer approved for all accounts."
+                ? "Template \(name) is now approved for all accounts." : "The approval of template \(name) was withdrawn."
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:

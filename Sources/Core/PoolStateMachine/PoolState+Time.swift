@@ -26,8 +26,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .timeCorrected,
             """
-            The pool's time was \(ahead) s ahead of the real time and has been set back. The lifetime of tokens and accounts that were \
-            created while the time was wrong starts again now.
+            The pool's time was \(ahead) s ahead of the real time and has been set back. If a token or an account was created while \
+            the time was wrong, its lifetime now counts from this moment.
             """)
     }
 }

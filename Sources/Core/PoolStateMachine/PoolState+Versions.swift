@@ -30,9 +30,9 @@ extension PoolState {
         guard let expected = entry.expected else { return }
         let version = version(changedBy: entry.command)
         guard version != expected else { return }
+        let found = version.map { "the current version is \($0)" } ?? "the object does not exist or has no version number"
         throw Refused(
             .changedMeanwhile,
-            "The object \(version.map { "has version \($0)" } ?? "has no version"), but the request expects version \(expected). "
-                + "Read the object again, then repeat the change.")
+            "The request expects version \(expected), but \(found). Check the current state, then repeat the change.")
     }
 }

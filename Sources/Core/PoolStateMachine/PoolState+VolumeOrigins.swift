@@ -15,7 +15,7 @@ extension PoolState {
         let (name, kind) = (definition.name, definition.kind)
         switch definition.origin {
         case .empty(let size):
-            try require(kind, among: [.disk], of: name, "empty")
+            try require(kind, among: [.disk], of: name, "created empty")
             try check(size, of: name)
             return PlannedContent(origin: definition.origin, size: size, space: size)
         case .copy(let original, let size): return try copy(of: original, size: size, definition, in: repository, entry)
@@ -44,8 +44,8 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            Volume \(name) is of kind \(kind.rawValue) and cannot be \(deed). Use a volume of one of these kinds: \
-            \(kinds.map(\.rawValue).joined(separator: ", ")).
+            Volume \(name) cannot be \(deed), because its kind is `\(kind.rawValue)`. Choose the kind \
+            \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
 
@@ -64,13 +64,14 @@ extension PoolState {
         let disks: [VolumeKind] = [.disk, .templateDisk]
         let isSameSort = disks.contains(original.kind) ? disks.contains(definition.kind) : original.kind == definition.kind
         guard isSameSort, original.kind != .package else {
+            let wantedKind = definition.kind == .iso ? "a CD image" : definition.kind == .package ? "a package" : "a disk"
             throw Refused(
                 .invalidValue,
                 original.kind == .package
-                    ? "Volume \(original.name) is an uploaded image or OVA file and cannot be copied. Import its disk images instead."
+                    ? "Volume \(original.name) is an uploaded image or OVA file and cannot be copied. Use `ovm disk import` instead."
                     : """
-                    Volume \(original.name) is of kind \(original.kind.rawValue), so its copy cannot be of kind \
-                    \(definition.kind.rawValue). Choose another volume.
+                    Volume \(original.name) is \(original.kind == .iso ? "a CD image" : "a disk"), and copying cannot turn it into \
+                    \(wantedKind). Choose another volume.
                     """)
         }
         let wanted = size ?? original.size
@@ -98,8 +99,8 @@ extension PoolState {
         throw Refused(
             .volumeInUse,
             """
-            A running virtual machine (\(name ?? "of another user")) uses volume \(volume.name), and the repository cannot copy a disk \
-            that is in use. \
+            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using volume \(volume.name), and the \
+            repository cannot copy a disk that is in use. \
             \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
             """)
     }
@@ -113,7 +114,8 @@ extension PoolState {
         guard let member = members.first(where: { $0.name == name }) else {
             let names = members.prefix(8).map(\.name).joined(separator: ", ")
             let cure = names.isEmpty ? "Upload a disk image or an OVA file." : "Choose one of these: \(names)."
-            throw Refused(.invalidValue, "Volume \(package.name) does not contain the requested disk image. \(cure)")
+            let image = names.isEmpty ? "any disk image" : "the requested disk image"
+            throw Refused(.invalidValue, "Volume \(package.name) does not contain \(image). \(cure)")
         }
         try check(member.size, of: definition.name)
         return PlannedContent(origin: .imported(from: .numbered(package.id), member: name), size: member.size, space: member.size)
@@ -130,7 +132,7 @@ extension PoolState {
         guard !host.isEmpty, url.utf8.count <= PoolLimits.urlBytes, url.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             throw Refused(
                 .invalidValue,
-                "The URL does not begin with http:// or https://, or has more than \(PoolLimits.urlBytes) bytes. Correct it.")
+                "The URL is invalid. Enter an http:// or https:// URL of at most \(PoolLimits.urlBytes) ASCII characters, without spaces.")
         }
         guard !host.contains("@") else {
             throw Refused(
@@ -178,8 +180,8 @@ extension FirstBoot {
             throw Refused(
                 .invalidValue,
                 """
-                An address for the first boot is invalid, or there are more than \(PoolLimits.nameServers) name servers. Enter the guest's \
-                address like 10.0.0.7/24, and the gateway and name servers like 10.0.0.1.
+                The network settings for the first boot are invalid. Write the guest's address like 10.0.0.7/24. Write the gateway and \
+                each name server like 10.0.0.1. Use at most \(PoolLimits.nameServers) name servers.
                 """)
         }
     }

@@ -13,7 +13,7 @@ extension PoolState {
     func plan(_ definitions: [VolumeDefinition], _ owners: ObjectOwners, _ entry: PoolEntry) throws(Refused) -> [PlannedVolume] {
         guard !definitions.isEmpty else { return [] }
         guard definitions.count <= PoolLimits.volumesPerCommand else {
-            throw Refused(.invalidValue, "One request can create at most \(PoolLimits.volumesPerCommand) volumes. Create the others later.")
+            throw Refused(.invalidValue, "One request can create at most \(PoolLimits.volumesPerCommand) volumes. Use fewer disks.")
         }
         guard volumes.count + definitions.count <= PoolLimits.volumes else {
             throw Refused(.tooManyVolumes, "The pool has reached its limit of \(PoolLimits.volumes) volumes. Delete some first.")
@@ -77,7 +77,7 @@ extension PoolState {
     private func requireFreePath(of volume: Volume, isAdopted: Bool, _ entry: PoolEntry) throws(Refused) {
         let path = path(of: volume)
         guard volumes.at(path) == nil else {
-            throw Refused(.volumeNameTaken, "The file \(PoolLimits.bounded(path)) belongs to another volume. Choose another name.")
+            throw Refused(.volumeNameTaken, "A volume already uses the file \(PoolLimits.bounded(path)). Choose a different name.")
         }
         guard !isAdopted, !machines.conflicting(with: MachineDisk(path, .write)).isEmpty else { return }
         throw Refused(
@@ -123,7 +123,7 @@ extension PoolState {
     func check(_ size: Mebibytes, of name: VolumeName) throws(Refused) {
         guard (1...PoolLimits.volumeMebibytes).contains(size.count) else {
             throw Refused(
-                .invalidValue, "A size of \(size) for volume \(name) is out of range. Choose 1 MiB to \(PoolLimits.volumeMebibytes) MiB.")
+                .invalidValue, "Volume \(name) cannot have a size of \(size). Choose 1 MiB to \(PoolLimits.volumeMebibytes) MiB.")
         }
     }
 }

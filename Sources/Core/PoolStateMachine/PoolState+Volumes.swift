@@ -40,7 +40,7 @@ extension PoolState {
         let users = machines(having: volume).compactMap { machines[$0] }
         if !users.isEmpty {
             guard let machine = users.first(where: sight.sees) else {
-                return ("another user's virtual machine uses it", "Ask a manager to delete the volume.")
+                return ("another user's virtual machine uses it", "Ask a manager to detach the volume first.")
             }
             let cure =
                 volume.kind == .iso
@@ -67,7 +67,7 @@ extension PoolState {
         guard definition.kind != .templateDisk else {
             throw Refused(.invalidValue, "A template's disk cannot be created alone. Create the whole template: `ovm template create`.")
         }
-        let group = try group(of: definition.group, "ovm disk create", entry)
+        let group = try group(of: definition.group, entry)
         let owners = ObjectOwners(owner: entry.account, group: group)
         let plan = try plan([definition], owners, entry)
         let steps = create(plan, entry)
@@ -146,8 +146,8 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                Volume \(volume.name) cannot be approved, because it is a disk or holds the settings for a first boot. Only CD images, \
-                packages and templates can be approved.
+                Volume \(volume.name) cannot be approved, because it \(volume.isFirstBoot ? "holds first-boot settings" : "is a disk"). \
+                Approve only CD images, uploaded disk images, OVA files and templates.
                 """)
         }
         if isApproved { try requireReady(volume) }
@@ -157,7 +157,7 @@ extension PoolState {
         store(changed)
         let news =
             isApproved
-            ? "Volume \(volume.name) is now approved for all accounts." : "Volume \(volume.name) is no longer approved for all accounts."
+            ? "Volume \(volume.name) is now approved for all accounts." : "The approval of volume \(volume.name) was withdrawn."
         note(entry, volume, .volumeChanged, news)
     }
 
@@ -204,7 +204,8 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids, "Task \(job) is working on volume \(volume.name). Wait until the task ends: `ovm task watch \(job)`.")
         case .failed(let cause):
-            throw Refused(.volumeStateForbids, "Volume \(volume.name) has failed and can only be deleted. \(cause)")
+            throw Refused(
+                .volumeStateForbids, "Volume \(volume.name) is unusable after an error, and can only be deleted. The error was: \(cause)")
         }
     }
 }

@@ -32,7 +32,7 @@ extension PoolStorage {
                 content.volumes[volume.id] == nil, content.volumes.named(volume.name) == nil
             else {
                 throw PoolStateRestoringError(
-                    message: "Volume \(volume.name) is in the snapshot twice, or has an invalid number or repository.")
+                    message: "The record of volume \(volume.name) is invalid or appears twice.")
             }
             content.volumes.insert(volume, at: repository.place.path(of: volume.file))
         }

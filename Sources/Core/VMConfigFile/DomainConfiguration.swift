@@ -50,7 +50,7 @@ package enum DomainConfigurationText {
         guard bytes.count <= ConfigurationLimits.textBytes else {
             throw DomainConfigurationError(
                 file: file, at: start, found: "a text of more than \(ConfigurationLimits.textBytes) bytes",
-                expected: "the configuration of one domain. Check that this is the right file")
+                expected: "a shorter vm.cfg, or check that you chose the right file")
         }
         if let position = positionOfInvalidByte(in: bytes) {
             throw DomainConfigurationError(

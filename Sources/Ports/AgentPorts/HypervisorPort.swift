@@ -55,7 +55,7 @@ package enum HypervisorError: Error, Hashable, Sendable {
     package var message: String {
         switch self {
         case .unreachable(let reason):
-            "The hypervisor does not answer: \(reason). Check that it runs and that the agent can access it."
+            "The hypervisor does not answer: \(reason). Check that the hypervisor runs and that the agent can access it."
         case .invalidAnswer(let reason):
             "The hypervisor gave an invalid answer: \(reason). Check that the versions of the agent and the hypervisor match."
         }

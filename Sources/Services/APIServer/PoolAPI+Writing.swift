@@ -127,7 +127,7 @@ extension PoolAPI {
     static func idempotencyKey(of request: APIRequest, body: [UInt8]) throws(APIRefusal) -> IdempotencyKey? {
         guard let text = request.headers[APIRequest.idempotencyKey] else { return nil }
         guard let key = UniqueIdentifier(text) else {
-            throw .badValue(APIHeader.idempotencyKey, text, expected: "a UUID in the 8-4-4-4-12 form")
+            throw .badField(APIHeader.idempotencyKey, text, expected: "a UUID in the 8-4-4-4-12 form")
         }
         return idempotencyKey(key, request.method, request.path, body: body)
     }

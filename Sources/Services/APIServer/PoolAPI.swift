@@ -174,7 +174,8 @@ package final class PoolAPI: Sendable {
     static func noMaster(_ cause: String) -> APIRefusal {
         var refusal = APIRefusal(
             .noMaster, cause: sentence("The pool is not available: \(cause)"),
-            cure: "Try again. If this repeats, check that the agent runs on more than half of the servers: `systemctl status ovm-agent`.")
+            cure: "Try again, or use another server. If no server works, check that more than half of the agents are running: "
+                + "`systemctl status ovm-agent`.")
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }

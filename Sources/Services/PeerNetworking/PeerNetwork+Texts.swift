@@ -23,7 +23,7 @@ extension PeerNetwork {
             if let first = error.connectionErrors.first {
                 describe(first.error)
             } else {
-                "the name \(error.host) was not resolved: \(error.dnsAError ?? error.dnsAAAAError ?? error)"
+                "the name \(error.host) was not resolved"
             }
         case let error as IOError: String(cString: strerror(error.errnoCode))
         case ChannelError.connectTimeout: "it did not answer in time"

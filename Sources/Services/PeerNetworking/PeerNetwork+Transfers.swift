@@ -41,7 +41,7 @@ struct TransferBoard {
 extension PeerNetwork: TransferPort {
     package func openTransfer(_ transfer: DomainTransfer) async throws(TransferFailure) -> any TransferStream {
         guard !isClosing, let peer = peers[transfer.peer] else {
-            throw TransferFailure("The source server does not know the address of target server \(transfer.peer).")
+            throw TransferFailure("The source server does not know the address of the target server.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             throw TransferFailure("Server \(peer.name) has an invalid address: \(peer.address) (expected HOST:PORT).")
@@ -123,8 +123,8 @@ extension PeerNetwork: TransferPort {
     package func awaitTransfer(_ transfer: DomainTransfer) async throws(TransferFailure) -> any TransferStream {
         let attempt = TransferAttempt(machine: transfer.machine, epoch: transfer.epoch)
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
-        guard board.awaited[attempt] == nil else { throw TransferFailure("The target server has already begun this migration.") }
-        let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "Server \(transfer.peer)"
+        guard board.awaited[attempt] == nil else { throw TransferFailure("The target server was asked twice for this migration.") }
+        let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
         let met = eventLoop.makePromise(of: PeerTransferStream.self)
         board.awaited[attempt] = TransferBoard.Awaited(peer: transfer.peer, met: met)

@@ -86,7 +86,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         case ChannelEvent.inputClosed:
             conclude(.failure(broken))
             shut(nil)
-        case is ChannelShouldQuiesceEvent: close(TransferFailure("The agent is stopping."))
+        case is ChannelShouldQuiesceEvent: close(stopping)
         default: context.fireUserInboundEventTriggered(event)
         }
     }
@@ -229,7 +229,8 @@ final class PeerTransferHandler: ChannelDuplexHandler {
 
     // MARK: Within
 
-    private var over: TransferFailure { TransferFailure("No more data can be sent, because the transfer is already closed.") }
+    var stopping: TransferFailure { TransferFailure("The \(isSender ? "source" : "target") server's agent is stopping.") }
+    private var over: TransferFailure { TransferFailure("The connection to \(lower(other)) is already closed.") }
     private var broken: TransferFailure { TransferFailure("The connection to \(lower(other)) was lost.") }
 
     private var failure: TransferFailure? {
@@ -323,7 +324,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
             context.write(wrapOutboundOut(buffer), promise: written)
         } catch {
             // Our own frames can always be encoded. A test of WireFormat checks this.
-            conclude(.failure(TransferFailure("Internal error: the agent cannot encode a message: \(error.message)")))
+            conclude(.failure(TransferFailure("Internal error in the agent. \(error.message)")))
         }
     }
 }

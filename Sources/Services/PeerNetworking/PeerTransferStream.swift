@@ -5,10 +5,12 @@ import NIOCore
 final class PeerTransferStream: TransferStream {
     private let eventLoop: any EventLoop
     private let handler: NIOLoopBound<PeerTransferHandler>
+    private let stopping: TransferFailure
 
     /// Creates a stream. Call this on the handler's event loop.
     init(_ handler: PeerTransferHandler, eventLoop: any EventLoop) {
         self.eventLoop = eventLoop
+        stopping = handler.stopping
         self.handler = NIOLoopBound(handler, eventLoop: eventLoop)
     }
 
@@ -52,7 +54,7 @@ final class PeerTransferStream: TransferStream {
             return try await withTaskCancellationHandler {
                 try await future.get()
             } onCancel: {
-                close(TransferFailure("The agent is stopping."))
+                close(stopping)
             }
         } catch let failure as TransferFailure {
             throw failure

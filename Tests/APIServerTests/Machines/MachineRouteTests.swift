@@ -13,9 +13,9 @@ struct MachineRouteTests {
     @Test(
         "a write to an unknown name gets the most similar name, with and without a key",
         arguments: [
-            ("POST", "/v1/vms/wbe01/start", #"There is no virtual machine "wbe01". Did you mean web01? List them with GET /v1/vms."#),
-            ("DELETE", "/v1/servers/alhpa", #"There is no server "alhpa". Did you mean alpha? List them with GET /v1/servers."#),
-            ("DELETE", "/v1/rules/x", #"There is no rule "x". List them with GET /v1/rules."#),
+            ("POST", "/v1/vms/wbe01/start", #"There is no virtual machine "wbe01". Did you mean web01? For a list, use GET /v1/vms."#),
+            ("DELETE", "/v1/servers/alhpa", #"There is no server "alhpa". Did you mean alpha? For a list, use GET /v1/servers."#),
+            ("DELETE", "/v1/rules/x", #"There is no rule "x". For a list, use GET /v1/rules."#),
         ])
     func namesWhatIsUnknown(method: String, path: String, detail: String) async throws {
         let scene = try await Scene()

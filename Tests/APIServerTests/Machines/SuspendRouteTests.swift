@@ -35,7 +35,7 @@ struct SuspendRouteTests {
         #expect(resting.status == "Suspended" && resting.image == image && resting.operations == ["resume", "stop"])
         #expect(
             start.problem?.cure
-                == "Resume it (`ovm vm resume web01`), or discard its memory (`ovm vm stop web01 --force`).")
+                == "Resume it (`ovm vm resume web01`), or discard the saved memory (`ovm vm stop web01 --force`).")
         #expect(resuming.status == "Resuming" && resuming.image == image)
     }
 }

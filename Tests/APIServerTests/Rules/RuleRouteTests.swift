@@ -135,7 +135,8 @@ struct RuleRouteTests {
 
         #expect(refused.status == 409)
         #expect(refused.problem?.servers?.map { $0.refusal?.type } == ["not-preferred", "kept-apart"])
-        #expect(explained.servers.last?.refusal?.message == "beta hosts web01, which rule spread keeps apart from this virtual machine.")
+        #expect(
+            explained.servers.last?.refusal?.message == "beta hosts web01, which must stay apart from this virtual machine (rule spread).")
     }
 
     @Test("an explanation lists the soft rules that would be broken with the score")

@@ -126,7 +126,7 @@ struct UploadTests {
         let unknown = try await patch("/v1/uploads/1", [1], at: 0)
 
         #expect(full.status == 507 && full.problem?.cure == "Delete volumes there.")
-        #expect(ended.status == 410 && ended.text.contains("has ended"))
+        #expect(ended.status == 410 && ended.text.contains("has already ended"))
         #expect(unknown.status == 404)
     }
 

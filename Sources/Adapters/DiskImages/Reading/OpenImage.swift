@@ -46,14 +46,15 @@ extension VolumeError {
     /// - Parameters:
     ///   - action: the refused action, as in "The server cannot …".
     ///   - code: the value of `errno`.
-    static func system(_ action: String, _ code: Int32) -> VolumeError {
+    ///   - place: what the operator should check.
+    static func system(_ action: String, _ code: Int32, check place: String? = nil) -> VolumeError {
         var text = [CChar](repeating: 0, count: 128)
         let isKnown = strerror_r(code, &text, text.count) == 0
         let reason = isKnown ? String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self) : "error \(code)"
         guard code != ENOSPC, code != EDQUOT else {
-            return VolumeError(
-                .full, "The server cannot \(action), because the storage is full. Delete volumes that nobody uses, then try again.")
+            let cure = place.map { "Free some space in \($0)" } ?? "Delete volumes that nobody uses"
+            return VolumeError(.full, "The server cannot \(action), because the storage is full. \(cure), then try again.")
         }
-        return VolumeError(.other, "The server cannot \(action): \(reason). Check the storage, then try again.")
+        return VolumeError(.other, "The server cannot \(action): \(reason). Check \(place ?? "the storage"), then try again.")
     }
 }

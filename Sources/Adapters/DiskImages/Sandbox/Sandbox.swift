@@ -45,7 +45,7 @@ struct Sandbox: Sendable {
         let child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()))
         switch try child.run(check: check, onOutput: onOutput) {
         case .success(let end): try Self.check(end, of: job.program)
-        case .failure(let failure): throw .system("run \(job.program)", failure.code)
+        case .failure(let failure): throw .system("run \(job.program)", failure.code, check: "the server")
         }
     }
 
@@ -96,6 +96,9 @@ struct Sandbox: Sendable {
         let line = end.errors.split(whereSeparator: \.isNewline).first ?? "exit status \(end.status)"
         // QEMU names its whole address of the file before the reason.
         let text = line.firstRange(of: "}': ").map { line[$0.upperBound...] } ?? line.trimmingPrefix("\(name): ")
+        guard name == "qemu-img", !end.errors.isEmpty else {
+            throw VolumeError(.other, "The program \(name) failed on the server: \(PlainText.shown(text)). Try again.")
+        }
         throw VolumeError(
             .other, "\(name) refused the file: \(PlainText.shown(text)). Check the file on your computer, then upload it again.")
     }

@@ -61,7 +61,7 @@ final class OpenFile: Sendable {
 
     /// Waits until the disk has the content.
     func sync() throws(StorageStop) {
-        guard fsync(descriptor) == 0 else { throw .system("write \(path) to the disk", errno) }
+        guard fsync(descriptor) == 0 else { throw .system("save \(path)", errno) }
     }
 }
 

@@ -26,7 +26,7 @@ final class XenContext {
         guard code == 0, let context else {
             let cause = log.cause
             logger.deallocate()
-            throw XenFailure("be reached", code: code, name: Self.name(of: code, library), log: cause)
+            throw XenFailure("initialize libxl", code: code, name: Self.name(of: code, library), log: cause)
         }
         handle = context
         library.libxl.libxl_childproc_setmode(context, ovm_childproc(), nil)
@@ -74,7 +74,7 @@ extension XenContext {
 
     func version() throws(XenFailure) -> Version {
         // The context owns this structure.
-        guard let info = library.libxl.libxl_get_version_info(handle)?.pointee else { throw failure(-3, "report its version") }
+        guard let info = library.libxl.libxl_get_version_info(handle)?.pointee else { throw failure(-3, "read the hypervisor's version") }
         let extra = info.xen_version_extra.map { String(cString: $0) } ?? ""
         return Version(text: ForeignText.shown("\(info.xen_version_major).\(info.xen_version_minor)\(extra)", longest: 64))
     }
@@ -82,7 +82,7 @@ extension XenContext {
     /// Returns the NUMA node of each CPU, by CPU number. A missing CPU is nil.
     func topology() throws(XenFailure) -> XenTopology {
         var count: Int32 = 0
-        guard let list = library.libxl.libxl_get_cpu_topology(handle, &count) else { throw failure(-3, "report its CPUs") }
+        guard let list = library.libxl.libxl_get_cpu_topology(handle, &count) else { throw failure(-3, "list the CPUs") }
         defer { library.libxl.libxl_cputopology_list_free(list, count) }
         let invalid = UInt32.max
         return XenTopology(nodes: (0..<Int(max(0, count))).map { list[$0].core == invalid ? nil : Int(list[$0].node) })

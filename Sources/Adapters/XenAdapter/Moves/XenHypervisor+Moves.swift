@@ -39,7 +39,7 @@ extension XenHypervisor {
         } beside: {
             // Needed even if the call never started. Otherwise the pump would wait for ever.
             defer { socket.finish() }
-            return await self.run(operation.words, on: self.movers) { context throws(XenFailure) in
+            return await self.run(operation.wordsWithDomain, on: self.movers) { context throws(XenFailure) in
                 // Finish when libxl's call ends. The wait for the call can end earlier, together with the agent.
                 defer { socket.finish() }
                 try call(socket, context)

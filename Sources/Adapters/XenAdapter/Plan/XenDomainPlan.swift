@@ -30,7 +30,7 @@ package struct XenDomainPlan: Hashable, Sendable {
             configuration = try DomainConfigurationText.parse(specification.configuration, file: "vm.cfg")
         } catch {
             throw XenRefusal(
-                cause: "The configuration cannot be read: found \(error.found) in line \(error.line), column \(error.column).",
+                cause: "The configuration has an error in line \(error.line), column \(error.column): found \(error.found).",
                 cure: "Write \(error.expected).")
         }
         try self.init(

@@ -245,14 +245,14 @@ private final class InterfaceList {
 
 extension DeviceOperation {
     /// The change as the words after "could not".
-    func words(_ domain: UInt32) -> String {
+    var xenWords: String {
         switch kind {
-        case .attachDisk: "attach the disk \(device) to domain \(domain)"
-        case .detachDisk: "detach the disk \(device) from domain \(domain)"
-        case .insertMedium: "insert a medium into the drive \(device) of domain \(domain)"
-        case .ejectMedium: "eject the medium from the drive \(device) of domain \(domain)"
-        case .attachInterface: "attach the interface \(device) to domain \(domain)"
-        case .detachInterface: "detach the interface \(device) from domain \(domain)"
+        case .attachDisk: "attach the disk \(device)"
+        case .detachDisk: "detach the disk \(device)"
+        case .insertMedium: "insert a medium into the drive \(device)"
+        case .ejectMedium: "eject the medium from the drive \(device)"
+        case .attachInterface: "attach the interface \(device)"
+        case .detachInterface: "detach the interface \(device)"
         }
     }
 }

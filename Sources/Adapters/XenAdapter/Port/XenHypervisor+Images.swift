@@ -86,7 +86,7 @@ extension XenHypervisor {
         let file = ImageFile(image, own: imageFolder)
         let descriptor = open(file.path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
         guard descriptor >= 0 else {
-            let cause = errno == ENOENT ? "the guest was already resumed, or the file was deleted" : String(cString: strerror(errno))
+            let cause = errno == ENOENT ? "the file was deleted, or an earlier resume has used it up" : String(cString: strerror(errno))
             throw XenFailure(
                 what,
                 reason: """

@@ -29,7 +29,7 @@ extension XenHypervisor {
         case .suspend(let domain, let image): try suspend(domain, to: image, operation.words, context)
         case .unsuspend(let domain): try unsuspend(domain, operation.words, context)
         case .removeImage(let image): try remove(image, operation.words)
-        case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "the connection to the other server is missing")
+        case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "the two servers are not connected")
         case .dumpCore(let domain): return .dumped(path: try dumpCore(of: domain, operation.words, context))
         }
         return .done
@@ -54,7 +54,7 @@ extension XenHypervisor {
     /// Rejects an incomplete domain, which lacks devices or memory. It remains if an agent ended while it built the domain.
     private func requireWhole(_ domain: UInt32, _ what: String) throws(XenFailure) {
         guard try XenStore(library).bytes("/local/domain/\(domain)/\(OwnershipRecord.builtNode)", longest: 1) != nil else {
-            throw XenFailure(what, reason: "the domain was not built completely and can only be destroyed")
+            throw XenFailure(what, reason: "an earlier start was interrupted and left an incomplete domain")
         }
     }
 
@@ -133,7 +133,9 @@ extension XenHypervisor {
 
     private func topology(_ context: XenContext) throws(XenRefusal) -> XenTopology {
         do throws(XenFailure) { return try context.topology() } catch {
-            throw XenRefusal(cause: error.sentence, cure: "Try again. If that fails, remove `cpus` and `cpus_soft` with `ovm vm edit`.")
+            throw XenRefusal(
+                cause: "The server's CPUs cannot be listed: \(error.reason).",
+                cure: "Try again. If that fails, remove `cpus` and `cpus_soft` with `ovm vm edit`.")
         }
     }
 
@@ -169,7 +171,7 @@ extension XenHypervisor {
 
 extension DomainOperation {
     /// The domain that the operation is for, or nil if the domain does not exist yet.
-    fileprivate var domain: UInt32? {
+    var domain: UInt32? {
         switch self {
         case .createPaused, .receiveDomain: nil
         case .unpause(let domain), .pause(let domain), .shutdown(let domain), .reboot(let domain), .destroy(let domain),

@@ -117,7 +117,7 @@ package final class XenHypervisor: HypervisorPort {
     }
 
     package func perform(_ operation: DomainOperation) async -> DomainOperationResult {
-        let what = operation.words
+        let what = operation.wordsWithDomain
         let threads =
             switch operation {
             case .dumpCore: dumpers
@@ -156,7 +156,7 @@ package final class XenHypervisor: HypervisorPort {
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut, .cancelled:
-                return .failed(cause: "The agent stopped waiting for Xen to \(what). The result is unknown.")
+                return .failed(cause: "The agent gave up waiting for Xen to \(what). The result is unknown.")
             }
         }
     }
@@ -177,7 +177,7 @@ package final class XenHypervisor: HypervisorPort {
             throw .unreachable(reason: error.reason(what))
         }
         do throws(XenFailure) { return try result.get() } catch {
-            throw .unreachable(reason: "it could not \(error.action): \(error.reason)")
+            throw .unreachable(reason: "the agent could not \(error.action): \(error.reason)")
         }
     }
 
@@ -203,24 +203,27 @@ extension CallEnd {
 }
 
 extension DomainOperation {
+    /// For the agent's log, where nothing else identifies the virtual machine.
+    var wordsWithDomain: String { words + (domain.map { " (domain \($0))" } ?? "") }
+
     /// The operation as the words after "could not".
     var words: String {
         switch self {
         case .createPaused(let specification): "build the domain of \(specification.name)"
-        case .unpause(let domain): "unpause domain \(domain)"
-        case .pause(let domain): "pause domain \(domain)"
-        case .shutdown(let domain): "shut down domain \(domain)"
-        case .reboot(let domain): "reboot domain \(domain)"
-        case .resize(let domain, let memory, let virtualCPUs):
-            "resize domain \(domain) to \(memory) and \(virtualCPUs) virtual CPUs"
-        case .changeDevice(let domain, let change, _): change.words(domain)
-        case .destroy(let domain): "destroy domain \(domain)"
-        case .dumpCore(let domain): "dump the memory of domain \(domain)"
-        case .suspend(let domain, let image): "suspend domain \(domain) to the memory image \(image.name)"
-        case .unsuspend(let domain): "resume the suspended domain \(domain)"
+        case .unpause: "unpause the virtual machine"
+        case .pause: "pause the virtual machine"
+        case .shutdown: "shut down the virtual machine"
+        case .reboot: "reboot the virtual machine"
+        case .resize(_, let memory, let virtualCPUs):
+            "resize the virtual machine to \(memory) and \(virtualCPUs) virtual CPUs"
+        case .changeDevice(_, let change, _): change.xenWords
+        case .destroy: "destroy the domain"
+        case .dumpCore: "write the dump"
+        case .suspend: "suspend the virtual machine"
+        case .unsuspend: "resume the virtual machine"
         case .removeImage(let image): "delete the memory image \(image.name)"
-        case .sendDomain(let domain, let transfer): "send domain \(domain) to server \(transfer.peer)"
-        case .receiveDomain(let specification, let transfer): "receive the domain of \(specification.name) from server \(transfer.peer)"
+        case .sendDomain: "send the virtual machine to the target server"
+        case .receiveDomain(let specification, _): "receive the domain of \(specification.name) from the source server"
         }
     }
 }

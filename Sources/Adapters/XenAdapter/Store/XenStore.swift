@@ -14,7 +14,7 @@ final class XenStore {
 
     init(_ library: XenLibrary) throws(XenFailure) {
         guard let handle = library.store.xs_open(0) else {
-            throw XenFailure("be reached", reason: "xenstored does not answer (\(String(cString: strerror(errno))))")
+            throw XenFailure("connect to xenstored", reason: String(cString: strerror(errno)))
         }
         self.library = library
         self.handle = handle

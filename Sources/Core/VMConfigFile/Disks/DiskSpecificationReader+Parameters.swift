@@ -93,7 +93,7 @@ extension DiskSpecificationReader {
         case "r!", "ro!": access = .sharedRead
         default:
             throw refusal(
-                found: "the disk access \(DisplayText.quoted(value))", expected: "ro, rw, or w! for a disk that several domains share")
+                found: "the disk access \(DisplayText.quoted(value))", expected: "ro (read-only), rw (writable) or w! (shared)")
         }
         if given.contains(.access) && disk.access != access { note("The disk parameter `access` is set twice. The last value is used.") }
         if !value.isEmpty { given.insert(.access) }

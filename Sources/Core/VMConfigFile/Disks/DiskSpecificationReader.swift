@@ -46,7 +46,7 @@ struct DiskSpecificationReader {
             else {
                 throw refusal(
                     found: "the disk parameter \(DisplayText.quoted(entry.key)) with \(DisplayText.quoted(value))",
-                    expected: "a word for the parameter, and a value without commas")
+                    expected: "the value without commas. The parameter's name must be one word")
             }
             if entry.key == "target" || entry.key == "uname" {
                 try setTarget(entry.key == "uname" ? readPrefixes(value[...]) : value[...])

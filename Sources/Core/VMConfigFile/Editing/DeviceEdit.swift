@@ -100,7 +100,7 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "The configuration would be invalid with that device: found \(error.found).",
+                kind: .malformed, cause: "With that device, the vm.cfg would contain \(error.found).",
                 cure: "Write \(error.expected).")
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
@@ -231,6 +231,6 @@ extension DeviceEditRefusal {
         let shown = known.prefix(16).joined(separator: ", ") + (known.count > 16 ? " and \(known.count - 16) more" : "")
         return DeviceEditRefusal(
             kind: .absent, cause: "There is no \(what) \(DisplayText.quoted(name)).",
-            cure: known.isEmpty ? "Attach one first." : "Choose one of these: \(shown).")
+            cure: known.isEmpty ? "The virtual machine has no \(what)s." : "Choose one of these: \(shown).")
     }
 }

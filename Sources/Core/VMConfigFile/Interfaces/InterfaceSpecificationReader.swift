@@ -33,7 +33,7 @@ struct InterfaceSpecificationReader {
             guard DiskSpecificationReader.isName(entry.key[...]), !value.utf8.contains(UInt8(ascii: ",")) else {
                 throw refusal(
                     found: "the interface parameter \(DisplayText.quoted(entry.key)) with \(DisplayText.quoted(value))",
-                    expected: "a word for the parameter, and a value without commas")
+                    expected: "the value without commas. The parameter's name must be one word")
             }
             try readNamed(entry.key, value)
         }

@@ -79,7 +79,7 @@ extension DomainInterpreter {
         case .numeral(let digits): return Located(value: digits, position: entry.value.position)
         case .boolean, .nothing, .list, .dictionary:
             throw refusal(
-                at: entry.value.position, found: "\(Self.shape(of: entry.value)) for `\(key)`", expected: "\(key) = \"...\", a string")
+                at: entry.value.position, found: "\(Self.shape(of: entry.value)) for `\(key)`", expected: "a string in quotes")
         }
     }
 
@@ -94,7 +94,7 @@ extension DomainInterpreter {
         _ key: String, _ range: ClosedRange<Int>, unit: String
     ) throws(DomainConfigurationError) -> Located<Int>? {
         guard let entry = take(key) else { return nil }
-        let expected = "\(key) = a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)"
+        let expected = "a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)"
         let position = entry.value.position
         switch Self.numeral(of: entry.value) {
         case .integer(let number, let isOctal):

@@ -53,8 +53,8 @@ struct EffectiveAssignments {
             case _ where index == 0: continue
             default:
                 throw DomainConfigurationError(
-                    file: file, at: part.value.position, found: "a value that += cannot add to the earlier value of `\(part.key)`",
-                    expected: "a list to extend a list, or a string to extend a string")
+                    file: file, at: part.value.position, found: "a value that cannot be appended to `\(part.key)`",
+                    expected: "+= only between two lists or two strings")
             }
             guard elements.count <= ConfigurationLimits.listElements, text.utf8.count <= ConfigurationLimits.stringBytes else {
                 throw DomainConfigurationError(

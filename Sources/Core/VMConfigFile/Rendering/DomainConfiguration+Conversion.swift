@@ -17,13 +17,13 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: file)
         } catch {
             throw DomainConfigurationError(
-                file: file, at: start, found: "a text that cannot be converted, because the result would have \(error.found)",
-                expected: "a shorter text")
+                file: file, at: start, found: "a configuration that is too large to convert",
+                expected: "a shorter configuration")
         }
         guard reader == .xl || again.settings == settings else {
             throw DomainConfigurationError(
-                file: file, at: start, found: "a text whose conversion would change its meaning, which is a bug in ovm",
-                expected: "the configuration in a simpler way. Please also report this bug, and include the file")
+                file: file, at: start, found: "a configuration that ovm cannot convert correctly",
+                expected: "it in a simpler way. This is a bug in ovm: please report it, and include the file")
         }
         let all = (warnings + losses(for: reader)).enumerated().sorted { left, right in
             (left.element.line, left.element.column, left.offset) < (right.element.line, right.element.column, right.offset)

@@ -32,7 +32,9 @@ extension ConfigurationParser {
         if scanner.isAt("(") { return refusal(at: position, found: "the call \(shown)(...)", expected: Self.literalCure) }
         if scanner.isAt("[") { return refusal(at: position, found: "the expression \(shown)[...]", expected: Self.literalCure) }
         if name.contains(".") { return refusal(at: position, found: "the expression \(shown)", expected: Self.literalCure) }
-        if name == "lambda" || name == "not" { return refusal(at: position, found: "the code \(shown)", expected: Self.literalCure) }
+        if name == "lambda" || name == "not" {
+            return refusal(at: position, found: "the Python keyword `\(shown)`", expected: Self.literalCure)
+        }
         return refusal(
             at: position, found: "the word \(shown) without quotes", expected: "a string in quotes, a number or a list")
     }
@@ -44,7 +46,7 @@ extension ConfigurationParser {
         let shown = String(word.prefix(ConfigurationLimits.quotedScalars))
         if Self.statementWords.contains(word) && !scanner.isAt("=") && !scanner.isAt("+") {
             return refusal(
-                at: start.position, found: "the statement \(shown)",
+                at: start.position, found: "the Python statement `\(shown)`",
                 expected: "only KEY = value. A configuration cannot contain code")
         }
         switch scanner.current {

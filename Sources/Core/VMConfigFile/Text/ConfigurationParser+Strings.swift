@@ -36,7 +36,7 @@ extension ConfigurationParser {
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw refusal(
                 at: position, found: "a string whose escapes are not UTF-8",
-                expected: "the characters themselves in UTF-8, or \\u escapes")
+                expected: "the characters directly, or use \\u escapes")
         }
         return ConfigurationValue(.text(text), at: position)
     }

@@ -55,7 +55,7 @@ struct ConfigurationParser {
         scanner.skipBlanks(acrossLines: false)
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else { return }
         if scanner.skip(";") { return }
-        throw refuseAfterValue(expected: "only one value, and the next setting on a new line")
+        throw refuseAfterValue(expected: "only one value. Put each setting on its own line")
     }
 
     /// Reads one literal.

@@ -12,7 +12,8 @@ struct ClientOptions: ParsableArguments {
         name: .long,
         help: ArgumentHelp(
             "The pool file, which contains the server addresses and your access token.",
-            discussion: "Default: the first of $OVM_POOL, ~/.config/ovm/pool.json and /var/lib/ovm/pool.json.", valueName: "file"),
+            discussion: "By default, ovm looks for $OVM_POOL, then ~/.config/ovm/pool.json, then /var/lib/ovm/pool.json.",
+            valueName: "file"),
         completion: .file(extensions: ["json"]))
     var pool: String?
 
@@ -58,7 +59,7 @@ struct ReasonOption: ParsableArguments {
         guard let reason else { return }
         // The reason is sent in an HTTP header, which has one line and a size limit.
         guard reason.utf8.count <= 256, reason.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            throw ValidationError("The text of --reason is too long or has several lines. Write one line of at most 256 bytes.")
+            throw ValidationError("--reason must be one line of at most 256 bytes.")
         }
     }
 }

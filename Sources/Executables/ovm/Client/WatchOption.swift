@@ -20,7 +20,7 @@ enum WatchRhythm: Hashable, Sendable, CustomStringConvertible {
     init(text: String) throws {
         guard let count = QuantityText.seconds(text), (1...86_400).contains(count) else {
             throw ValidationError(
-                "'\(text)' is not a valid interval. Enter 1s to 1d, such as --watch 5s. Or move --watch to the end of the command."
+                "Enter an interval from 1s to 1d, such as --watch 5s. To watch without an interval, put --watch at the end of the command."
             )
         }
         self = .seconds(count)

@@ -30,7 +30,7 @@ struct ServerOptions: ParsableArguments {
     @Option(
         name: .customLong("storage-root"),
         help: ArgumentHelp(
-            "A storage root: a folder where a vm.cfg may have its disks. Repeatable (default: /OVS, /dev and /srv).",
+            "A storage root: a folder in which virtual disks are allowed. Repeatable (default: /OVS, /dev and /srv).",
             discussion: "Repositories (see `ovm storage add`) do not need this option.",
             valueName: "folder"),
         completion: .directory)

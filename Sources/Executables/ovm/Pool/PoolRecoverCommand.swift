@@ -13,7 +13,7 @@ struct PoolRecoverCommand: AsyncParsableCommand {
         abstract: "Rebuild the pool from this server after most servers are lost.",
         discussion: """
             A pool needs more than half of its voting servers (the servers that elect the master). Use this command only if too few are \
-            left, and the others will never return. Any changes that were stored only on the lost servers are gone.
+            left and the lost servers will never return. Any changes that were stored only on the lost servers are gone.
 
             1. Stop the agent on each surviving server.
 

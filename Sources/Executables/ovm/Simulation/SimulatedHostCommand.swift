@@ -12,7 +12,7 @@ struct SimulatedHostCommand: AsyncParsableCommand {
             This process takes the place of Xen for an agent that was set up with --hypervisor simulated. The agent and this process must \
             use the same data directory.
 
-            Stopping this process is like a power failure: all virtual machines stop, and the next start counts as a new boot.
+            Stopping this process is like a power failure: all virtual machines stop. Starting the process again is like booting the host.
 
             To set the host's capacity, edit simulated.json in the data directory.
 

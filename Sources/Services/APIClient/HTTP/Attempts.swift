@@ -41,14 +41,14 @@ struct Attempts {
         switch problem.kind {
         case .noMaster:
             masterless.append(address)
-            // The message for all servers together ends with its own advice.
-            let cause = problem.detail.hasSuffix(" \(problem.cure)") ? problem.detail.dropLast(problem.cure.count + 1) : problem.detail[...]
-            causes.append("\(address): \(cause)")
+            causes.append("\(address): \(Self.cause(of: problem, after: "The pool is not available: "))")
             pause = Self.retryAfter(response.headers)
             return nil
         case .outcomeUnknown:
-            if !isRepeatable { throw .outcomeUnknown(cause: problem.detail) }
-            doubt = problem.detail
+            let opening = "The result of the request is unknown: "
+            let cause = problem.detail.hasPrefix(opening) ? Self.cause(of: problem, after: opening) : problem.detail
+            if !isRepeatable { throw .outcomeUnknown(cause: cause) }
+            doubt = cause
             causes.append("\(address): \(problem.detail)")
             pause = Self.retryAfter(response.headers)
             return nil
@@ -99,6 +99,12 @@ struct Attempts {
         if let doubt, !isReading { return .outcomeUnknown(cause: doubt) }
         if let limit { return .problem(limit) }
         return .unreachable(cause: causes.isEmpty ? "the list of servers in the pool file is empty." : causes.joined(separator: " "))
+    }
+
+    /// Drops the server's opening words and its advice, because the client's message has its own.
+    private static func cause(of problem: ProblemDocument, after opening: String) -> String {
+        let cause = problem.detail.hasSuffix(" \(problem.cure)") ? problem.detail.dropLast(problem.cure.count + 1) : problem.detail[...]
+        return String(cause.hasPrefix(opening) ? cause.dropFirst(opening.count) : cause)
     }
 
     private static func retryAfter(_ headers: HTTPHeaders) -> Duration {

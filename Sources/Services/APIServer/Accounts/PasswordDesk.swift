@@ -45,7 +45,7 @@ actor PasswordDesk {
     private static var badLength: APIRefusal {
         let length = PasswordRule.length
         return APIRefusal(
-            .badRequest, cause: "The password does not have an allowed length.",
+            .badRequest, cause: "The password is too short or too long.",
             cure: "Choose a password of \(length.lowerBound) to \(length.upperBound) characters.")
     }
 

@@ -103,7 +103,7 @@ extension PoolAPI {
 
     static func role(_ word: String) throws(APIRefusal) -> OperatorRole {
         guard let role = OperatorRole(word: word) else {
-            throw .badValue("role", word, expected: OperatorRole.allCases.map(\.word).joined(separator: ", "))
+            throw .badValue("role", word, expected: "one of " + OperatorRole.allCases.map(\.word).joined(separator: ", "))
         }
         return role
     }
@@ -124,8 +124,8 @@ extension PoolAPI {
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
             throw APIRefusal(
-                .badRequest, cause: "\(subject) cannot have a lifetime of \(seconds) seconds.",
-                cure: "Choose \(bounds.lowerBound / 1_000) to \(bounds.upperBound / 1_000) seconds.")
+                .badRequest, cause: "\(subject) cannot have such a \(seconds < bounds.lowerBound / 1_000 ? "short" : "long") lifetime.",
+                cure: "Choose \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
         }
         return milliseconds
     }

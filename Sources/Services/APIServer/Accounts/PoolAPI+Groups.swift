@@ -85,15 +85,15 @@ extension PoolAPI {
     ) throws(APIRefusal) -> GroupQuota {
         var quota = former
         if let memory {
-            try check(memory, "memoryLimitMiB", 0...APILimits.groupMemoryMiB)
+            try check(memory, "memory limit in MiB", 0...APILimits.groupMemoryMiB)
             quota.memory = memory == 0 ? nil : Mebibytes(memory)
         }
         if let processors {
-            try check(processors, "virtualCPULimit", 0...APILimits.groupVirtualCPUs)
+            try check(processors, "limit of virtual CPUs", 0...APILimits.groupVirtualCPUs)
             quota.virtualCPUs = processors == 0 ? nil : processors
         }
         if let disk {
-            try check(disk, "diskLimitMiB", 0...APILimits.groupDiskMiB)
+            try check(disk, "disk limit in MiB", 0...APILimits.groupDiskMiB)
             quota.disk = disk == 0 ? nil : Mebibytes(disk)
         }
         return quota

@@ -31,8 +31,9 @@ struct EventFilter: Sendable {
 
     /// - Throws: a refusal of the first invalid value.
     init(_ request: APIRequest) throws(APIRefusal) {
-        object = try Self.kindAndName("object", Self.objectKinds, like: "vm/web01, vm/ or web01", in: request)
-        principal = try Self.kindAndName("principal", Self.principalKinds, like: "operator/admin, server/ or admin", in: request)
+        object = try Self.kindAndName("object", Self.objectKinds, like: "KIND/NAME (such as vm/web01), KIND/ or NAME", in: request)
+        principal = try Self.kindAndName(
+            "principal", Self.principalKinds, like: "KIND/NAME (such as operator/admin), KIND/ or NAME", in: request)
         kinds = try Self.kinds(in: request)
         from = try Self.time("from", in: request)
         to = try Self.time("to", in: request)
@@ -81,7 +82,7 @@ struct EventFilter: Sendable {
             let hint = NearestName.find(unknown, among: known).map { "Did you mean \($0)? " } ?? ""
             throw APIRefusal(
                 .badRequest, cause: "There is no event kind \(APIRefusal.shown(unknown)).",
-                cure: "\(hint)Send one of \(known.joined(separator: ", ")).")
+                cure: "\(hint)Choose one of these: \(known.joined(separator: ", ")).")
         }
         return Set(words)
     }
@@ -92,7 +93,7 @@ struct EventFilter: Sendable {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
         guard read.kind != nil || read.name != nil, read.kind.map(kinds.contains) ?? true else {
-            throw .badValue(name, text, expected: "\(examples). The word before the slash is one of \(kinds.joined(separator: ", "))")
+            throw .badValue(name, text, expected: "\(examples). KIND is one of \(kinds.joined(separator: ", "))")
         }
         return read
     }

@@ -49,7 +49,7 @@ extension PoolAPI {
         guard let text = request.query[name] else { return nil }
         let range = 1...APILimits.eventsAtOnce
         guard let count = Int(text), range.contains(count) else {
-            throw .badValue(name, text, expected: "\(range.lowerBound) to \(range.upperBound)")
+            throw .badField(name, text, expected: "\(range.lowerBound) to \(range.upperBound)")
         }
         return count
     }
@@ -98,8 +98,8 @@ extension EventListDocument {
 
     static func gone(_ since: LogIndex, firstKept first: LogIndex) -> APIRefusal {
         var refusal = APIRefusal(
-            .gone, cause: "The events between index \(since) and index \(first) are no longer stored.",
-            cure: "Read the pool's current state, then continue with ?since=\(first.previous).")
+            .gone, cause: "Some events after index \(since) are no longer stored.",
+            cure: "Read the pool's current state, then continue with `--since \(first.previous)` (in the API, the parameter `since`).")
         refusal.problem.firstIndex = first.number
         return refusal
     }

@@ -23,13 +23,18 @@ package struct APIRefusal: Error, Hashable, Sendable {
         _ noun: String, _ name: String, among names: [String] = [], remedy: String? = nil, list: String
     ) -> APIRefusal {
         let hint = NearestName.find(name, among: names).map { "Did you mean \($0)? " } ?? ""
-        let cure = hint + (remedy.map { $0 + " " } ?? "") + "List them with \(list)."
+        let cure = hint + (remedy.map { $0 + " " } ?? "") + "For a list, use \(list)."
         return APIRefusal(.notFound, cause: "There is no \(noun) \(shown(name)).", cure: cure)
     }
 
     /// The refusal for an invalid value.
     static func badValue(_ what: String, _ value: String, expected: String) -> APIRefusal {
         APIRefusal(.badRequest, cause: "The \(what) \(shown(value)) is not valid.", cure: "Use \(expected).")
+    }
+
+    /// The refusal for an invalid value of a parameter, a header or a JSON key whose name does not read as a noun.
+    static func badField(_ name: String, _ value: String, expected: String) -> APIRefusal {
+        APIRefusal(.badRequest, cause: "The value \(shown(value)) is not valid for `\(name)`.", cure: "Use \(expected).")
     }
 
     static let pathTooLong = APIRefusal(

@@ -40,15 +40,15 @@ extension PoolState {
         case .bearer(let secret):
             guard let known = account(withToken: secret), !known.token.hasExpired(at: max(poolTime, now)) else {
                 throw APIRefusal(
-                    .unauthenticated, cause: "The pool does not know this bearer token.",
-                    cure: "Log in again with `ovm login`, or ask an administrator for another token: `ovm account rotate-token NAME`.")
+                    .unauthenticated, cause: "Your login session or token has expired or is unknown.",
+                    cure: "Log in again with `ovm login`, or ask an administrator for a new token: `ovm account rotate-token NAME`.")
             }
             return try caller(known.account, known.token, at: now)
         case .certificate(.server(_, let number), let key):
             guard number > 0, let server = servers[ServerID(number)], !server.isRemoved, server.key == key else {
                 throw APIRefusal(
                     .unauthenticated,
-                    cause: "The client certificate was issued to server number \(number), but this pool does not accept it.",
+                    cause: "You are using a server's certificate that this pool does not accept.",
                     cure: "Join that server to the pool again, or log in with an account: `ovm login`.")
             }
             return .server(server.id)
@@ -56,7 +56,7 @@ extension PoolState {
             guard let known = account(withCertificateKey: key) else {
                 throw APIRefusal(
                     .unauthenticated,
-                    cause: "The client certificate was issued to \(name), but no account of this pool uses this certificate.",
+                    cause: "This pool does not accept your client certificate (issued to \(name)).",
                     cure: "Log in again with `ovm login`.")
             }
             return try caller(known, nil, at: now)

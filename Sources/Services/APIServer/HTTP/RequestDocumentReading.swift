@@ -47,6 +47,9 @@ enum RequestDocumentReading {
         switch error {
         case DecodingError.keyNotFound(let key, let context):
             "The request's body is missing the key \(APIRefusal.shown(path(context.codingPath + [key])))."
+        case DecodingError.typeMismatch(_, let context) where context.codingPath.isEmpty,
+            DecodingError.valueNotFound(_, let context) where context.codingPath.isEmpty:
+            "The request's body is the wrong type of JSON value."
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context):
             "The request's body has a value of the wrong type at \(APIRefusal.shown(path(context.codingPath)))."
         case DecodingError.dataCorrupted(let context) where !context.codingPath.isEmpty:
@@ -56,7 +59,7 @@ enum RequestDocumentReading {
     }
 
     private static func path(_ keys: [any CodingKey]) -> String {
-        keys.isEmpty ? "the top" : keys.map { $0.intValue.map(String.init) ?? $0.stringValue }.joined(separator: ".")
+        keys.map { $0.intValue.map(String.init) ?? $0.stringValue }.joined(separator: ".")
     }
 }
 

@@ -66,7 +66,7 @@ final class Route: Sendable {
     /// Refuses a known caller that may not even read here.
     func check(_ caller: Caller) throws(APIRefusal) {
         guard access == .known, case .operator(_, _, _, .monitor) = caller else { return }
-        throw APIRefusal(PoolRefusal(.notAllowed, "\(caller.principal) may not do this. \(PoolAPI.cureOfForbidden)"))
+        throw APIRefusal(PoolRefusal(.notAllowed, "The role `monitor` does not allow this request. \(PoolAPI.cureOfForbidden)"))
     }
 
     /// Returns the values of the pattern's parameters in a path that matches.
@@ -176,7 +176,7 @@ struct RouteTable: Sendable {
     static func unknownName(_ name: String, _ method: String, _ pattern: String, known: [String]) -> APIRefusal {
         APIRefusal(
             .badRequest, cause: "\(method) \(pattern) has no query parameter \(APIRefusal.shown(name)).",
-            cure: "Send \(known.isEmpty ? "no query parameters" : "only \(known.joined(separator: ", "))").")
+            cure: known.isEmpty ? "Send the request without a query." : "Use only these parameters: \(known.joined(separator: ", ")).")
     }
 
     private func refusal(of request: APIRequest, allowed: [String]) -> APIRefusal {

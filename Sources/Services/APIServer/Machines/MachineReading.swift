@@ -73,7 +73,7 @@ struct MachineReading: Hashable, Sendable {
             let rate = interface.rate?.kilobitsPerSecond ?? InterfaceRequirement.defaultRate.count
             guard (1...fastestRate).contains(rate) else {
                 throw APIRefusal(
-                    .badConfiguration, cause: "A network interface in the configuration has an invalid rate: \(rate) kb/s.",
+                    .badConfiguration, cause: "A network interface in the configuration has an invalid rate.",
                     cure: "Set `rate` to a value between 1Kb/s and \(fastestRate / 1_000_000)Gb/s.")
             }
             interfaces.append(

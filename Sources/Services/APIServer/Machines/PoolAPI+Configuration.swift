@@ -49,11 +49,11 @@ extension PoolAPI {
             }
         }
         if let action = wanted.onCrash, !crashActions.contains(action) {
-            throw .badValue("action after a crash", action, expected: "one of \(crashActions.joined(separator: ", "))")
+            throw .badField("onCrash", action, expected: "one of \(crashActions.joined(separator: ", "))")
         }
         if let text = wanted.description { try checkDescription(text) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
-        throw .badValue("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returned")
+        throw .badField("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returned")
     }
 
     static func checkDescription(_ text: String) throws(APIRefusal) {
@@ -157,7 +157,7 @@ extension PoolAPI {
         } catch {
             throw APIRefusal(
                 .badConfiguration,
-                cause: "The configuration has an error in line \(error.line), column \(error.column): found \(error.found).",
+                cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column): found \(error.found).",
                 cure: "Write \(error.expected).")
         }
     }

@@ -20,7 +20,9 @@ extension PoolAPI {
     func insertMedium(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(InsertMediumRequest.self, from: body)
-        guard !wanted.path.isEmpty else { throw .badValue("path", "", expected: "the medium's path. To eject a medium, send DELETE") }
+        guard !wanted.path.isEmpty else {
+            throw APIRefusal(.badRequest, cause: "The path is empty.", cure: "Send the path of a CD image. To eject a CD, send DELETE.")
+        }
         return try await changeDevice(
             .insertMedium, .insertMedium(target: wanted.path, drive: request.parameter("device")), request, body: body)
     }
@@ -45,7 +47,7 @@ extension PoolAPI {
         switch request.query[name] {
         case nil, "false": return false
         case "true": return true
-        case .some(let text): throw .badValue(name, text, expected: "false or true")
+        case .some(let text): throw .badField(name, text, expected: "false or true")
         }
     }
 
@@ -109,8 +111,8 @@ extension PoolAPI {
         } catch {
             throw DeviceEditRefusal(
                 kind: .malformed,
-                cause: "The vm.cfg of the virtual machine has an error: found \(error.found), expected \(error.expected).",
-                cure: "Correct the vm.cfg with `ovm vm edit`.")
+                cause: "The vm.cfg of the virtual machine has an error: found \(error.found).",
+                cure: "Open the vm.cfg with `ovm vm edit`. Write \(error.expected).")
         }
     }
 

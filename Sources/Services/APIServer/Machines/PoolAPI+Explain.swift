@@ -6,7 +6,7 @@ import PoolStateMachine
 
 extension PoolAPI {
     func explainMachine(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let memory = try Self.number(request, "memoryMiB").map { (count) throws(APIRefusal) in try Self.memory(count, "memoryMiB") }
+        let memory = try Self.number(request, "memoryMiB").map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
         let virtualCPUs = try Self.number(request, "virtualCPUs")
         if let virtualCPUs { try Self.check(virtualCPUs, "number of virtual CPUs", 1...PoolLimits.virtualCPUs) }
         let without = request.query["without"].map { $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) } ?? []
@@ -25,10 +25,10 @@ extension PoolAPI {
     func explainConfiguration(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let wanted = try RequestDocumentReading.read(ExplainRequest.self, from: try await request.body())
         let read = try MachineReading(wanted.configuration, named: wanted.name)
-        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memoryMiB") }
+        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
         if let count = wanted.virtualCPUs { try Self.check(count, "number of virtual CPUs", 1...PoolLimits.virtualCPUs) }
         for names in [wanted.preferredServers, wanted.without] {
-            try Self.check(names?.count ?? 0, "number of servers", 0...PoolLimits.servers)
+            try Self.check(names?.count ?? 0, "number of servers in `preferredServers` or `without`", 0...PoolLimits.servers)
         }
         let tags = try Self.selectors(wanted.tags ?? [], most: APILimits.explainedTags)
         return try await answer(request) { state, _ throws(APIRefusal) in
@@ -50,7 +50,7 @@ extension PoolAPI {
 
     private static func number(_ request: APIRequest, _ name: String) throws(APIRefusal) -> Int? {
         guard let text = request.query[name] else { return nil }
-        guard let count = Int(text) else { throw .badValue(name, text, expected: "a whole number") }
+        guard let count = Int(text) else { throw .badField(name, text, expected: "a whole number") }
         return count
     }
 }

@@ -92,7 +92,7 @@ enum OpenAPIExample {
         "Refusal.message": "alpha has 512 MiB of memory free, but the machine needs 1024 MiB.", "FieldDiff.name": "requirements.memoryMiB",
         "before": "1024", "after": "2048", "ObjectDiff.name": "web01", "ChangeEntry.message": "Virtual machine web01 was changed.",
         "title": ProblemKind.notFound.title,
-        "detail": "There is no virtual machine \"web09\". List them with GET /v1/vms.", "cure": "List them with GET /v1/vms.",
+        "detail": "There is no virtual machine \"web09\". For a list, use GET /v1/vms.", "cure": "For a list, use GET /v1/vms.",
         "ProcessorGap.features": "avx512f", "ProcessorGap.vendor": "AuthenticAMD", "ProcessorGap.server": "bravo",
         "warnings": "Virtual machines started on alpha cannot migrate live to bravo, whose CPUs lack avx512f.",
         "owner": "anna", "group": "shop", "label": "backup script",

@@ -67,7 +67,7 @@ enum OpenAPIProblems {
         guard operation.isWrite else {
             return RouteTable.unknownName("verbose", operation.method, operation.path, known: operation.query.map(\.name))
         }
-        return .badValue(APIHeader.idempotencyKey, "again", expected: "a UUID in the 8-4-4-4-12 form")
+        return .badField(APIHeader.idempotencyKey, "again", expected: "a UUID in the 8-4-4-4-12 form")
     }
 
     private static func notFound(_ operation: OpenAPIOperation) -> APIRefusal {
@@ -127,18 +127,19 @@ enum OpenAPIProblems {
 
     // MARK: Refusals of the state machine
 
-    private static let forbidden = PoolRefusal(.notAllowed, "operator vera may not do this. Use an account that has the required role.")
+    private static let forbidden = PoolRefusal(.notAllowed, "Account vera may not do this. Use an account that has the required role.")
     private static let preconditionFailed = PoolRefusal(
-        .changedMeanwhile, "The object has version 117, but the request expects version 93. Read the object again, then repeat the change.")
+        .changedMeanwhile,
+        "The request expects version 93, but the current version is 117. Check the current state, then repeat the change.")
     private static let keyReused = PoolRefusal(
-        .idempotencyKeyReused, "This Idempotency-Key was used for another request. Use a new UUID for each request.")
+        .idempotencyKeyReused, "This Idempotency-Key was already used for a different request. Use a new UUID for each request.")
     /// Refusals because the machine's server lacks a resource, by operation.
     private static let rooms: [String: PoolRefusal] = [
         "changeMachine": PoolRefusal(
             .noServerFits,
             """
-            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory (available: 8192 MiB) and 2 \
-            virtual CPUs (available: 16). Choose less memory or fewer CPUs, or stop another \
+            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory (limit: 8192 MiB) and 2 \
+            virtual CPUs (limit: 16). Choose less memory or fewer CPUs, or stop another \
             virtual machine on that server.
             """),
         "attachDisk": unseen("Disk xvdb", "has no storage that contains /dev/vg/data"),
@@ -188,7 +189,7 @@ enum OpenAPIProblems {
             .machineNameTaken,
             "There is already a virtual machine named web01. Choose another name, or look at that machine: `ovm vm show web01`."),
         "changeMachine": whileStarting("resized"), "deleteMachine": whileStarting("deleted"), "startMachine": whileStarting("started"),
-        "resetMachineStatus": whileStarting("reset from the status Error"), "stopMachine": offAlready,
+        "resetMachineStatus": whileStarting("reset to PoweredOff"), "stopMachine": offAlready,
         "rebootMachine": whilePoweredOff("rebooted"), "pauseMachine": whilePoweredOff("paused"),
         "unpauseMachine": whilePoweredOff("unpaused"), "suspendMachine": whilePoweredOff("suspended"),
         "resumeMachine": whilePoweredOff("resumed"), "migrateMachine": whilePoweredOff("migrated"),

@@ -18,9 +18,9 @@ struct JoinReading: Sendable {
 
     /// - Throws: a refusal of the first invalid value, with the expected format.
     init(_ document: JoinRequestDocument) throws(APIRefusal) {
-        guard let pool = UniqueIdentifier(document.pool) else { throw .badValue("pool", document.pool, expected: "the pool's UUID") }
+        guard let pool = UniqueIdentifier(document.pool) else { throw .badField("pool", document.pool, expected: "the pool's UUID") }
         guard let storage = UniqueIdentifier(document.storage) else {
-            throw .badValue("storage", document.storage, expected: "the UUID of the data directory")
+            throw .badField("storage", document.storage, expected: "the UUID of the data directory")
         }
         guard let name = ServerName(document.name) else {
             throw .badValue("name", document.name, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
@@ -44,14 +44,14 @@ struct JoinReading: Sendable {
     }
 
     private static func address(_ text: String, _ what: String) throws(APIRefusal) -> NetworkAddress {
-        guard let address = NetworkAddress(text) else { throw .badValue(what, text, expected: "HOST:PORT, with [HOST]:PORT for IPv6") }
+        guard let address = NetworkAddress(text) else { throw .badField(what, text, expected: "HOST:PORT, with [HOST]:PORT for IPv6") }
         return address
     }
 
     private static func hardware(_ text: String?) throws(APIRefusal) -> UniqueIdentifier? {
         guard let text else { return nil }
         guard let hardware = UniqueIdentifier(text) else {
-            throw .badValue("hardware", text, expected: "the SMBIOS UUID of the server, or nothing")
+            throw .badField("hardware", text, expected: "the SMBIOS UUID of the server, or omit the value")
         }
         return hardware
     }
@@ -60,8 +60,10 @@ struct JoinReading: Sendable {
         do {
             return try SigningRequest(pem: Array(pem.utf8))
         } catch {
+            // The error's own advice is about files, which a join does not use.
+            let reason = error.message.split(separator: ". ").prefix(1).joined()
             throw APIRefusal(
-                .badRequest, cause: "The joining server sent an invalid certificate signing request: \(error.message)",
+                .badRequest, cause: "The joining server sent an invalid certificate signing request. \(reason).",
                 cure: "Check that the joining server has the same version of `ovm` as the pool. Then run `ovm pool join` again.")
         }
     }
@@ -78,7 +80,7 @@ struct JoinReading: Sendable {
 
     private static func code(_ text: String) throws(APIRefusal) -> [UInt8] {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
-            throw .badValue("signingRequestCode", text, expected: "the HMAC-SHA-256 of the signing request with the secret, in base64url")
+            throw .badField("signingRequestCode", text, expected: "the HMAC-SHA-256 of the signing request with the secret, in base64url")
         }
         return bytes
     }

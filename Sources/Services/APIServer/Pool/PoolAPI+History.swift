@@ -15,7 +15,7 @@ extension PoolAPI {
         let asked = try Self.index("at", of: request)
         if let asked, let after = page.after, after.index != asked {
             throw APIRefusal(
-                .badRequest, cause: "The parameters conflict: `after` belongs to log index \(after.index), but `at` is \(asked).",
+                .badRequest, cause: "`after` continues a listing at index \(after.index), but `at` asks for index \(asked).",
                 cure: "Omit `at`.")
         }
         var base: PoolView?
@@ -49,7 +49,7 @@ extension PoolAPI {
 
     private static func index(_ name: String, of request: APIRequest) throws(APIRefusal) -> LogIndex? {
         guard let text = request.query[name] else { return nil }
-        guard let number = UInt64(text), number > 0 else { throw .badValue("index", text, expected: "\(name)=INDEX, a number above 0") }
+        guard let number = UInt64(text), number > 0 else { throw .badField(name, text, expected: "a log index above 0") }
         return LogIndex(number)
     }
 
@@ -96,7 +96,8 @@ extension PoolAPI {
                 cure: "Request a shorter range.")
         case .unreadable(let message):
             return APIRefusal(
-                .internalError, cause: "The pool's history cannot be read: \(message)", cure: "Use another server of the pool.")
+                .internalError, cause: "This server cannot read the pool's history. \(message)",
+                cure: "To read the history now, use another server.")
         }
     }
 }

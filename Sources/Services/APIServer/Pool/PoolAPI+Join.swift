@@ -29,7 +29,7 @@ extension PoolAPI {
         guard case .server(let server) = written.result else {
             throw APIRefusal(
                 .internalError, cause: "Internal error: the pool did not assign a number to the joining server.",
-                cure: "Send the same request again.")
+                cure: "Run `ovm pool join` again.")
         }
         return try await welcome(server, joiner)
     }
@@ -42,8 +42,8 @@ extension PoolAPI {
             certificate = try authority.issueServerCertificate(id: server.number, for: joiner.signingRequest, names: [joiner.queryHost])
         } catch {
             throw APIRefusal(
-                .badRequest, cause: "The pool cannot issue a certificate for the joining server: \(error.message)",
-                cure: "Fix this problem, then join again.")
+                .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(error.message)",
+                cure: "Then run `ovm pool join` again.")
         }
         let restarts = generation == .first ? nil : generation.number
         let read = try await look(.stale, seenBy: .nothing) { state, _ throws(APIRefusal) in
@@ -122,7 +122,7 @@ extension PoolAPI {
         switch request.query["dryRun"] {
         case nil, "false": return false
         case "true": return true
-        case .some(let other): throw .badValue("dryRun", other, expected: "true or false")
+        case .some(let other): throw .badField("dryRun", other, expected: "true or false")
         }
     }
 }

@@ -65,7 +65,7 @@ struct PoolStatePage: Sendable {
             } ?? most
         after = try request.query["after"].map { (text) throws(APIRefusal) in
             guard let cursor = PoolStateCursor(text) else {
-                throw .badValue("parameter `after`", text, expected: "the value of `next` from the previous response")
+                throw .badField("after", text, expected: "the value of `next` from the previous response")
             }
             return cursor
         }

@@ -76,7 +76,7 @@ extension PoolAPI {
         try check(texts.count, "number of virtual machines", 0...PoolLimits.machinesPerRule)
         var machines: [VirtualMachineName] = []
         for text in texts {
-            guard let machine = VirtualMachineName(text) else { throw .badValue("machine", text, expected: "a virtual machine's name") }
+            guard let machine = VirtualMachineName(text) else { throw .badValue("name", text, expected: "a virtual machine's name") }
             machines.append(machine)
         }
         return machines

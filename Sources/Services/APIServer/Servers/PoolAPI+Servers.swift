@@ -29,7 +29,7 @@ extension PoolAPI {
     func declareServerDead(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let declaration = try RequestDocumentReading.read(DeclareDeadRequest.self, from: body)
-        try Self.check(Int(clamping: declaration.session), "session", 1...Int.max)
+        try Self.check(Int(clamping: declaration.session), "server's session number", 1...Int.max)
         let written = try await write(
             .server(try Self.server(request), .declareDead(SessionNumber(declaration.session))), for: request, body: body)
         let read = try await look(.stale, seenBy: written.sight, about: request.subject, Self.outlook(of: request))

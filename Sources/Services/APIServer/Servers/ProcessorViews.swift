@@ -17,13 +17,13 @@ extension ProcessorFacts {
     /// Reads the CPUs of a joining server.
     init(_ document: ProcessorDocument) throws(APIRefusal) {
         guard let features = ProcessorFeatures(document.features) else {
-            throw .badValue(
+            throw .badField(
                 "processor.features", document.features, expected: "up to 32 words of 8 hexadecimal digits, separated by colons")
         }
         var live: [DomainType] = []
         for word in document.liveDomainTypes {
             guard let type = DomainType(rawValue: word), live.count < DomainType.allCases.count else {
-                throw .badValue("processor.liveDomainTypes", word, expected: "up to three of pv, pvh and hvm")
+                throw .badField("processor.liveDomainTypes", word, expected: "up to three of pv, pvh and hvm")
             }
             live.append(type)
         }
@@ -31,8 +31,9 @@ extension ProcessorFacts {
             vendor: document.vendor, model: document.model, sockets: document.sockets, coresPerSocket: document.coresPerSocket,
             threadsPerCore: document.threadsPerCore, nodes: document.numaNodes, features: features, liveDomainTypes: live)
         guard let facts else {
-            throw .badValue(
-                "processor", document.model, expected: "printable ASCII for vendor and model, and counts of 1 to \(Self.counts.upperBound)")
+            throw APIRefusal(
+                .badRequest, cause: "The description in `processor` is not valid.",
+                cure: "Use printable ASCII for the vendor and the model. Each count must be from 1 to \(Self.counts.upperBound).")
         }
         self = facts
     }

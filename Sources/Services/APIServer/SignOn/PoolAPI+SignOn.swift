@@ -21,7 +21,7 @@ extension PoolAPI {
     func beginBrowserLogin(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         try admitStranger(request)
         let path = request.query["to"]
-        if let path, !LoginCookie.isLocal(path) { throw .badValue("parameter `to`", path, expected: "the path of a page of this server") }
+        if let path, !LoginCookie.isLocal(path) { throw .badField("to", path, expected: "the path of a page of this server") }
         let login = LoginCookie.begin(answerAddress: try Self.answerAddress(request))
         let address = try await asking { port throws(SignOnFailure) in try await port.address(of: login) }
         return Self.redirect(to: address, [LoginCookie.field(for: login, path: path)])
@@ -56,7 +56,7 @@ extension PoolAPI {
             throw APIRefusal(SignOnFailure.refused(cause: cause))
         }
         guard let code = request.query["code"], !code.isEmpty else {
-            throw .badValue("code", "", expected: "the authorization code from the identity provider")
+            throw APIRefusal(.badRequest, cause: "The identity provider sent no authorization code.", cure: "Log in again.")
         }
         return try await asking { port throws(SignOnFailure) in
             // The answer can name its provider (RFC 9207). Another one could have sent the browser here to get the code.
@@ -77,7 +77,7 @@ extension PoolAPI {
     private static func answerAddress(_ request: APIRequest) throws(APIRefusal) -> String {
         let host = request.headers["host"] ?? ""
         guard NetworkAddress(host) != nil || NetworkAddress("\(host):443") != nil else {
-            throw .badValue("header `Host`", host, expected: "the name and port of this server")
+            throw .badField("Host", host, expected: "the name and port of this server")
         }
         return "https://\(host)\(signOnAnswerPath)"
     }

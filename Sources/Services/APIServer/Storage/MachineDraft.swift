@@ -136,8 +136,8 @@ struct MachineDraft: Sendable {
     private func freeDevice() throws(APIRefusal) -> String {
         guard let device = settings.freeDisk else {
             throw APIRefusal(
-                .badRequest, cause: "The pool has no device name left for another disk: xvda to xvdo are all in use.",
-                cure: "Request at most 15 disks and CD drives. Attach more disks later, and choose their device names yourself.")
+                .badRequest, cause: "The request has too many disks. The pool assigns only the device names xvda to xvdo.",
+                cure: "Request at most 15 disks and CD drives. You can attach more disks later if you name their devices.")
         }
         return device
     }

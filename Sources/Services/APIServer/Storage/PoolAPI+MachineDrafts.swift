@@ -15,7 +15,9 @@ extension PoolAPI {
     /// Writes the configuration that a request describes. Nil if the request has a whole vm.cfg.
     func draft(of wanted: CreateMachineRequest, _ request: APIRequest) async throws(APIRefusal) -> TemplatedDraft? {
         guard wanted.configuration == nil else {
-            if let stray = wanted.settingsWithoutConfiguration.first { throw .stray(stray, with: "requests without `configuration`") }
+            if let stray = wanted.settingsWithoutConfiguration.first {
+                throw APIRefusal(.badRequest, cause: "`\(stray)` cannot be combined with `configuration`.", cure: "Omit one of them.")
+            }
             return nil
         }
         let values = try DraftValues(wanted)

@@ -94,7 +94,7 @@ extension PoolAPI {
     private static func domainType(_ word: String?) throws(APIRefusal) -> VMConfigFile.DomainType {
         guard let word else { return .hardwareVirtualized }
         guard let type = packageTypes.first(where: { $0.rawValue == word }) else {
-            throw .badValue("domainType", word, expected: "hvm or pvh")
+            throw .badField("domainType", word, expected: "hvm or pvh")
         }
         return type
     }

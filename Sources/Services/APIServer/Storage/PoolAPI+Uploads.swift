@@ -27,7 +27,7 @@ extension PoolAPI {
         try Self.checkProtocol(of: request)
         let text = request.headers[ResumableUpload.offsetHeader.lowercased()] ?? ""
         guard let offset = Int64(text), offset >= 0 else {
-            throw .badValue(ResumableUpload.offsetHeader, text, expected: "the number of bytes that have arrived, as HEAD returns it")
+            throw .badField(ResumableUpload.offsetHeader, text, expected: "the offset that a HEAD request for this upload returns")
         }
         var (upload, read) = try await expectedUpload(request)
         guard offset == upload.offset else { throw Self.wrongOffset(offset, expected: upload.offset) }
@@ -134,7 +134,7 @@ extension PoolAPI {
 
     static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "The upload accepts no more data, because its task \(task) has ended (status: \(state.rawValue)).",
+            .gone, cause: "The upload has already ended (task \(task), status: \(state.rawValue)).",
             cure: cause.isEmpty ? "Check the volume with GET /v1/volumes." : cause)
     }
 

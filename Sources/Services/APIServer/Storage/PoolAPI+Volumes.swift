@@ -148,7 +148,7 @@ struct VolumeReading: Hashable, Sendable {
 
     private static func upload(_ file: UploadRequest) throws(APIRefusal) -> VolumeOrigin {
         guard (1...Int64(PoolLimits.volumeMebibytes) * 1_048_576).contains(file.bytes) else {
-            throw .badValue("upload.bytes", "\(file.bytes)", expected: "the length of the file")
+            throw .badField("upload.bytes", "\(file.bytes)", expected: "the length of the file")
         }
         return .upload(bytes: file.bytes, try digest(file.sha256))
     }
@@ -198,7 +198,8 @@ struct VolumeReading: Hashable, Sendable {
 
     static func withoutImages(_ volume: Volume) -> APIRefusal {
         APIRefusal(
-            .conflict, cause: "Volume \(volume.name) has no disk image that can be imported.",
-            cure: volume.state.job == nil ? "Upload a disk image or an OVA file." : "Wait until the volume is ready.")
+            .conflict,
+            cause: "Volume \(volume.name) \(volume.state.job == nil ? "has no disk image that can be imported" : "is not ready").",
+            cure: volume.state.job == nil ? "Upload a disk image or an OVA file." : "Wait until the volume is ready, then try again.")
     }
 }

@@ -47,7 +47,7 @@ struct AccountSetCommand: AsyncParsableCommand {
     var expires: ExpiryArgument?
     @Option(
         help: ArgumentHelp(
-            "The person's single sign-on ID; '' removes it. `ovm login --sso` shows the ID if no account has it yet.",
+            "The person's single sign-on ID ('' removes it). To find a new person's ID, have them run `ovm login --sso`.",
             valueName: "subject"))
     var sso: String?
 
@@ -91,7 +91,7 @@ struct AccountPasswordCommand: AsyncParsableCommand {
             The command prompts for the new password. If you change your own password, you must enter the current password first. In a \
             script, write the passwords to standard input, one per line.
 
-            The change logs the account out everywhere, except in the session that runs this command.
+            All login sessions of the account are closed, except the one that runs this command.
 
               ovm account password
               ovm account password anna

@@ -11,7 +11,7 @@ struct AccountCommand: AsyncParsableCommand {
 
             The role sets the account's permissions:
               monitor        reads the metrics only
-              viewer         reads the whole pool, or only its groups' objects; no secrets
+              viewer         reads everything except secrets; can be limited to its groups
               user           manages its own virtual machines and those of its groups
               manager        manages all virtual machines, servers and storage
               administrator  also manages accounts, groups and settings
@@ -127,7 +127,7 @@ struct AccountCommand: AsyncParsableCommand {
                 The account's old tokens and login sessions stop working immediately. For the pool's first account, admin, the certificate \
                 in /var/lib/ovm/operator stops working too.
 
-                For another account, the command prints the new token. --pool-file writes it to a new pool file instead.
+                For someone else's account, the command prints the new token. --pool-file writes it to a new pool file instead.
 
                 For your own account, the command saves the new token in your pool file. If you logged in with `ovm login`, it prints the \
                 token instead.

@@ -30,7 +30,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "create", abstract: "Add a token to an account and print it.",
+            commandName: "create", abstract: "Create and print a new token for an account.",
             discussion: """
                 The token is secret and is shown only once. Use --scope to restrict the token to a lower role. A token never has more \
                 permissions than its account.
@@ -56,7 +56,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
                 let added = try await client.addToken(to: name, request)
                 try console.show(NewTokenDocument(added, token)) { token.text + "\n" }
                 if Console.isErrorTerminal, console.answers.isForPeople {
-                    Console.note("This is token \(added.number) of account \(name). Save it now: it is not shown again.\n")
+                    Console.note("This is a new token for account \(name) (number \(added.number)). Save it now: it is not shown again.\n")
                 }
             }
         }

@@ -139,12 +139,12 @@ struct GroupLimitArguments: ParsableArguments {
     struct Limit: Sendable { let count: Int }
 
     @Option(
-        help: ArgumentHelp("The maximum total memory of the group's running virtual machines, such as 64G, or none.", valueName: "size"),
+        help: ArgumentHelp("The total memory limit for running virtual machines, such as 64G ('none': no limit).", valueName: "size"),
         transform: { try Limit(count: $0 == "none" ? 0 : MemoryArgument(text: $0).mebibytes) })
     var memory: Limit?
 
     @Option(
-        help: ArgumentHelp("The maximum total virtual CPUs of the group's running virtual machines, or none.", valueName: "count"),
+        help: ArgumentHelp("The total virtual CPU limit for running virtual machines ('none': no limit).", valueName: "count"),
         transform: { text in
             if text == "none" { return Limit(count: 0) }
             guard let count = Int(text), count > 0 else { throw ValidationError("Enter a number above 0, or `none` for no limit.") }
@@ -153,7 +153,7 @@ struct GroupLimitArguments: ParsableArguments {
     var vcpus: Limit?
 
     @Option(
-        help: ArgumentHelp("The maximum total size of the group's disks, such as 2T, or none.", valueName: "size"),
+        help: ArgumentHelp("The maximum total size of the group's disks, such as 2T ('none': no limit).", valueName: "size"),
         transform: { try Limit(count: $0 == "none" ? 0 : MemoryArgument(text: $0).mebibytes) })
     var disk: Limit?
 }

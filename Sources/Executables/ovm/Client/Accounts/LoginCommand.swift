@@ -9,8 +9,8 @@ struct LoginCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "login", abstract: "Log in with a password or with single sign-on.",
         discussion: """
-            The command prompts for the password, or reads it from standard input. Later `ovm` commands then run with the permissions of \
-            your account. The login is saved in your pool file. It lasts 12 hours, or until you run `ovm logout`.
+            The command prompts for the password, or reads it from standard input. After you log in, `ovm` commands run with the \
+            permissions of your account. The login is saved in your pool file. It lasts 12 hours, or until you run `ovm logout`.
 
             If this computer has no pool file yet, add --server. The command then shows the fingerprint of that server's key. Ask an \
             administrator to compare it with the line 'key' in `ovm server show`. If they differ, do not continue: somebody else could \
@@ -28,7 +28,7 @@ struct LoginCommand: AsyncParsableCommand {
     @Flag(help: "Log in with single sign-on, at the identity provider of your organisation.") var sso = false
     @Option(help: ArgumentHelp("A server of the pool. Only needed if there is no pool file.", valueName: "address"))
     var server: String?
-    @Option(help: ArgumentHelp("The server's key from `ovm server show`. Skips the prompt.", valueName: "digest"))
+    @Option(help: ArgumentHelp("The server's key from `ovm server show`, so that you are not asked to confirm it.", valueName: "digest"))
     var serverKey: String?
 
     func validate() throws {

@@ -9,12 +9,12 @@ struct EventCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List events, oldest first.",
+            commandName: "ls", abstract: "List events in chronological order.",
             discussion: """
-                By default, the command shows the newest events. With --since or --from, the list starts at that point instead.
+                By default, the command shows the last 50 events. Use --since or --from to choose where the list starts.
 
-                Each event has a sequence number in the column INDEX. If the list ends at 4711, `--since 4711` shows the next page. With \
-                -o json, take that number from the field `through`.
+                Each event has a sequence number in the column INDEX. If the list ends at 4711, `--since 4711` shows the next page. In \
+                JSON output, the field `through` has the number to pass to --since.
 
                   ovm event ls
                   ovm event ls --limit 200
@@ -47,7 +47,7 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
-                    Console.note("This list may be incomplete: the pool no longer stores tag events with INDEX \(index) or lower.\n")
+                    Console.note("This list may be incomplete: old events about tags (up to index \(index)) are no longer stored.\n")
                 }
             }
         }

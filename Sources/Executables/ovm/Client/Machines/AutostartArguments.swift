@@ -10,7 +10,7 @@ struct AutostartArguments: ParsableArguments {
     }
 
     @Option(
-        help: "Restart the virtual machine if its server loses power or is declared dead. On for new virtual machines.")
+        help: "Restart the virtual machine if its server loses power or is declared dead. New virtual machines have 'on'.")
     var autostart: Switch?
     @Option(
         help: ArgumentHelp(

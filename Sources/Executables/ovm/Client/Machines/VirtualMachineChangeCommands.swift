@@ -13,12 +13,12 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             --preferred limits the servers that a virtual machine may run on; --preferred "" allows all servers. If you have copied a \
             virtual machine's local disks to another server, set --preferred to that server.
 
-            `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). If a rule applies because of a \
-            tag, --remove-rule does not help: remove the tag with `ovm vm tag rm`.
+            `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). A rule can also select virtual \
+            machines by tag. To take a virtual machine out of such a rule, remove its tag with `ovm vm tag rm`.
 
             After a server loses power, the pool restarts the virtual machines that were running there. Those with --start-order 0 start \
-            first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay 30s`, order 2 waits until db01 has run for 30 \
-            seconds.
+            first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay 30s`, virtual machines with --start-order 2 \
+            wait until db01 has run for 30 seconds.
 
             You can use --boot, --maxmem, --maxvcpus and --vnc only while the virtual machine is off. For other settings of the vm.cfg, \
             use `ovm vm edit`.

@@ -67,13 +67,13 @@ extension VirtualMachineConfigurationCommand {
                 The command prints the result to standard output. Comments in the original file are dropped. The command warns about \
                 likely mistakes, such as two interfaces with the same MAC address.
 
-                With --for xl, settings that xl cannot read are commented out. The disk access mode `w!` (shared write) is changed to \
-                `rw`. The command prints a warning for each of these changes.
+                By default, the result keeps all settings, even those that Xen's xl cannot read. The option --for xl comments out those \
+                settings, and changes the disk access mode `w!` (shared write) to `rw`. The command warns about each of these changes.
 
                   ovm vm config convert web01.cfg > web01.xl.cfg
                 """)
 
-        @Option(name: .customLong("for"), help: "Use 'xl' if Xen's xl will read the result. 'pool' is for ovm, and keeps all settings.")
+        @Option(name: .customLong("for"), help: "The program that will read the result: 'pool' for ovm, or 'xl' for Xen's xl.")
         var reader: ReaderName = .pool
         @Argument(help: ArgumentHelp("The file, or - for standard input.", valueName: "file"), completion: .file(extensions: ["cfg"]))
         var file: String

@@ -7,15 +7,16 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create a virtual machine: from a template, with empty disks, or from a vm.cfg.",
         discussion: """
-            Without -f, the pool generates a vm.cfg from your options and from the --template, if you name one. Without a template, you \
-            get an HVM virtual machine with a VNC display and one network interface. To change the vm.cfg later, use `ovm vm edit`.
+            By default, the pool generates a vm.cfg from your options. With --template, it starts from the template's settings. Without a \
+            template, you get an HVM virtual machine with a VNC display and one network interface. To change the vm.cfg later, use `ovm vm \
+            edit`.
 
               ovm vm create db01 --memory 4G --disk 40G --cd debian --start
               ovm vm create web02 --template debian12 --ssh-key ~/.ssh/id_ed25519.pub --start
               ovm vm create web03 --template debian12 --disk 80G --ip 10.0.0.7/24 --gateway 10.0.0.1 --dns 10.0.0.1
 
-            With -f, the pool stores your vm.cfg unchanged. Only administrators may use settings that give access to the server itself, \
-            such as a disk /dev/sda. If you may not use a setting, the error names it.
+            With -f, you supply your own vm.cfg, and the pool stores it unchanged. Only administrators may use settings that give access \
+            to the server itself, such as a disk /dev/sda.
 
               ovm vm create -f web01.cfg
               ovm vm create web02 -f template.cfg --preferred alpha,beta --autostart off
@@ -107,7 +108,8 @@ struct MachinePartsArguments: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
-            discussion: "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk is for the second disk.",
+            discussion:
+                "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk sets the size of the second disk.",
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []
@@ -143,8 +145,8 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "clone", abstract: "Copy a virtual machine with its disks.",
         discussion: """
-            You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. The clone then boots as if after \
-            a power cut. On other storage, stop the original first.
+            You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. On other storage, stop the \
+            original first. A clone of a running virtual machine boots as it would after a power cut.
 
             The clone gets new MAC addresses, but has the original's host name and static IP address. Change the host name and the IP \
             address before you run both guests on the same network.

@@ -16,13 +16,13 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a disk to a virtual machine.",
             discussion: """
-                Enter a name from `ovm disk ls`, such as data. To choose the device name or the access mode, write the disk as in a \
-                vm.cfg: 'data,raw,xvdb,r' attaches data read-only as xvdb. A path works in place of the name.
+                Enter a disk name from `ovm disk ls`. To choose the device name or the access mode, write the disk as in a vm.cfg. For \
+                example, 'data,raw,xvdb,r' attaches the disk named "data" as xvdb, read-only. You can use a path instead of the disk name.
 
                 You can attach a disk while the virtual machine runs, if its server can access the disk. The command rewrites the vm.cfg, \
                 which removes any comments from it.
 
-                Two running virtual machines can share a disk only if both attach it read-only, or both with the access mode `w!`. The \
+                Two running virtual machines can share a disk only if both attach it read-only, or if both use the access mode `w!`. The \
                 mode `w!` allows shared writes, for cluster file systems.
 
                   ovm vm disk attach web01 data
@@ -183,8 +183,8 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a network interface to a virtual machine.",
             discussion: """
-                You can attach an interface while the virtual machine runs. The bridge must exist on its server. If you set rate=, the \
-                server must also have that much bandwidth free.
+                You can attach an interface while the virtual machine runs. The bridge must exist on the virtual machine's server. If you \
+                set rate=, the server must also have that much bandwidth free.
 
                 If you omit mac=, the pool assigns a permanent MAC address.
 

@@ -22,7 +22,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Continue editing this file, which a failed `ovm vm edit` saved.", valueName: "file"),
+        help: ArgumentHelp("Continue a failed edit from the file that was saved.", valueName: "file"),
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String

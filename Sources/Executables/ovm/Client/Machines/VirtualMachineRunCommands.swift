@@ -14,7 +14,7 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
             A disk that is not on shared storage ties its virtual machine to one server. To use another server, copy the disk there, then \
             run `ovm vm set NAME --preferred SERVER`.
 
-            Two running virtual machines can share a disk only if both attach it read-only, or both with the access mode `w!`. The mode \
+            Two running virtual machines can share a disk only if both attach it read-only, or if both use the access mode `w!`. The mode \
             `w!` allows shared writes, for cluster file systems.
 
               ovm vm start web01

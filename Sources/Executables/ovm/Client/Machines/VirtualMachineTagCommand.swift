@@ -9,8 +9,8 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
         discussion: """
             A tag has a key and a value. The key has 1 to 128 characters (A-Z a-z 0-9 . _ / -). The value has at most 1,024 bytes.
 
-            In the examples below, the key is "owner/team" and the value is "storage". `--tag rack=3` selects only virtual machines that \
-            already have that tag.
+            In the examples below, the key is "owner/team" and the value is "storage". The second example changes only virtual machines \
+            that already have the tag rack=3.
 
               ovm vm tag set web01 owner/team storage
               ovm vm tag set 'web*' owner/team storage --tag rack=3

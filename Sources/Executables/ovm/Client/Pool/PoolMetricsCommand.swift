@@ -4,10 +4,10 @@ import ArgumentParser
 /// `ovm pool metrics`
 struct PoolMetricsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "metrics", abstract: "Print one server's metrics in Prometheus format.",
+        commandName: "metrics", abstract: "Print metrics in Prometheus format.",
         discussion: """
-            Some metrics describe only the server that answers, for example its storage, its network and the resource usage of its virtual \
-            machines. The other metrics describe the whole pool.
+            The command gets the metrics from one server. Some metrics describe the whole pool. The rest describe only that server: for \
+            example its storage, its network and the load of its virtual machines.
 
             For Prometheus, create an account with the role monitor. Then configure Prometheus to scrape /metrics on each server, using \
             that account's token.

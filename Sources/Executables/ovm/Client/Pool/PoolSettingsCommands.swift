@@ -38,17 +38,17 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711
 
-            By default, only administrators can attach disks from outside the pool's repositories. `--release /OVS/users` lets the roles \
-            user and manager attach the files in /OVS/users too. They can then read and overwrite these files, so keep nothing else in \
-            that folder.
+            By default, only administrators can attach disks from outside the pool's repositories. After `--release /OVS/users`, accounts \
+            with the role 'user' or 'manager' can also attach the files in that folder. They can then read and overwrite these files, so \
+            keep nothing else there.
 
             --unrelease undoes a --release. Disks that are already attached stay attached.
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            Use --correct-time if `ovm pool status` shows a time in the future. This can happen after the servers' clocks were wrong, and \
-            makes new tokens expire too late. First synchronize all server clocks, and wait 30 seconds. Then run this command from an \
-            account that never expires:
+            Use --correct-time if `ovm pool status` shows a time in the future. This can happen after the servers' clocks were wrong. \
+            Until you correct the time, new tokens stay valid too long. First synchronize all server clocks, and wait 30 seconds. Then run \
+            this command from an account that never expires:
 
               ovm pool set --correct-time
             """)
@@ -64,8 +64,8 @@ struct PoolSetCommand: AsyncParsableCommand {
     var voterLimit: Int?
     @Option(
         help: ArgumentHelp(
-            "Give an unreachable server's vote to another server after this time, 10s to 30d (in a new pool: 10m).", valueName: "time"
-        ))
+            "How long a voting server may be unreachable before it is replaced: 10s to 30d (default in a new pool: 10m).",
+            valueName: "time"))
     var voterReplacement: TimeArgument?
     @Option(help: ArgumentHelp("A device or folder that users may use for disks. Repeatable.", valueName: "path"))
     var release: [String] = []

@@ -34,7 +34,8 @@ struct PoolTokenCommand: AsyncParsableCommand {
                 try console.show(made) { made.token + "\n" }
                 if Console.isErrorTerminal, console.answers.isForPeople {
                     let roles = made.roles.joined(separator: ", ")
-                    Console.note("Token \(made.id) lets one server join until \(QuantityText.time(made.expiresAt)) (roles: \(roles)).\n")
+                    let end = QuantityText.time(made.expiresAt)
+                    Console.note("One server can join with this token (number \(made.id); roles: \(roles)). It expires at \(end).\n")
                 }
             }
         }

@@ -25,8 +25,8 @@ struct RuleCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Add a rule.",
             discussion: """
-                Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates. Two hard \
-                rules cannot keep the same virtual machines both together and apart.
+                Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates. The pool \
+                refuses a hard rule that contradicts an existing hard rule.
 
                   ovm rule add spread-db --anti-affinity --vm db01,db02,db03
                   ovm rule add spread-web --anti-affinity --soft --tag role=web
@@ -121,8 +121,8 @@ struct RuleCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set", abstract: "Change a rule's members, or make the rule hard or soft.",
             discussion: """
-                Running virtual machines are not moved. The changed rule applies when a virtual machine starts, resumes or migrates. Two \
-                hard rules cannot keep the same virtual machines both together and apart.
+                Running virtual machines are not moved. The changed rule applies when a virtual machine starts, resumes or migrates. The \
+                pool refuses a change that makes two hard rules contradict each other.
 
                   ovm rule set spread-web --soft
                   ovm rule set shop --add shop02,shop03 --remove shop01

@@ -90,8 +90,8 @@ struct ServerCommand: AsyncParsableCommand {
 
                 To add a removed server again, run `ovm pool join` on it with a new join token.
 
-                Any server may have seen the tokens and passwords of your accounts. If the server was sold or stolen, replace them with \
-                `ovm account rotate-token` and `ovm account password`.
+                If the server was sold or stolen, assume that the tokens and passwords of your accounts have leaked. Change them with `ovm \
+                account rotate-token` and `ovm account password`.
 
                   ovm server remove charlie --reason "sold"
                 """, aliases: ["rm", "delete"])

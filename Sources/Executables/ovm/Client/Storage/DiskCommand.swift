@@ -46,10 +46,10 @@ struct DiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "clone", abstract: "Copy a disk.",
             discussion: """
-                On XFS and on LVM thin pools, the copy is instant and initially takes no extra space. There you can also copy a disk that \
-                is in use. The copy is then crash-consistent, like a disk after a power cut.
+                On XFS and on LVM thin pools, the copy is instant and initially takes no extra space. On such storage, you can even copy a \
+                disk that is in use. The copy is then crash-consistent, like a disk after a power cut.
 
-                On other storage, all data is copied. You must first stop any virtual machine that uses the disk.
+                On other storage, all data is copied, and you must first stop any virtual machine that uses the disk.
 
                   ovm disk clone data data-test
                   ovm disk clone data data-new --size 80G
@@ -116,7 +116,7 @@ struct DiskCommand: AsyncParsableCommand {
         var repository: String?
         @Flag(help: "Only disks that no virtual machine uses.")
         var unused = false
-        @Flag(help: "Also list CD images, the disks of templates, and files that are still waiting to be imported.")
+        @Flag(help: "Also list CD images, the disks of templates, and disk images and OVA files that were uploaded for an import.")
         var all = false
 
         func run() async throws {
@@ -155,8 +155,9 @@ struct DiskCommand: AsyncParsableCommand {
             discussion: """
                 If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
 
-                The data of a deleted disk stays for a day, or at most an hour if the repository is over 80% full. In a folder repository, \
-                the data is in the subfolder .bin. In an LVM repository, it is in a logical volume whose name begins with .bin.
+                The data of a deleted disk is kept for a day. If the repository is over 80% full, the data is removed within an hour. In a \
+                folder repository, the data is in the subfolder .bin. In an LVM repository, it is in a logical volume whose name begins \
+                with .bin.
 
                   ovm disk rm data
                   ovm disk rm web01-disk1 web01-disk2

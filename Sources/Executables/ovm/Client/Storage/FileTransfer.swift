@@ -6,7 +6,7 @@ import PoolModel
 /// The arguments of all commands that bring a file into the pool's storage.
 struct FileSourceArguments: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("A file on this computer, or an http or https URL. The pool downloads a URL itself.", valueName: "file"),
+        help: ArgumentHelp("A file on this computer, or an http or https URL for the pool to download.", valueName: "file"),
         completion: .file())
     var source: String
     @Option(help: "The name in the pool (default: the name of the file).")

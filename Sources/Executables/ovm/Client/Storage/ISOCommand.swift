@@ -20,8 +20,8 @@ struct ISOCommand: AsyncParsableCommand {
                 The progress is printed to standard error. If the upload is interrupted, run the same command again to resume it. The \
                 file's SHA-256 checksum is verified at the end.
 
-                At first, only you and your group can use the image. A manager can make it available to all accounts with `ovm iso \
-                approve`. Images that a manager uploads are approved automatically.
+                At first, only you and your group can use the image. A user with the role `manager` can make it available to all accounts \
+                with `ovm iso approve`. Images that a manager uploads are approved automatically.
 
                   ovm iso upload debian.iso
                   ovm iso upload ~/Downloads/en-us.iso --name win2025

@@ -17,7 +17,7 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "add", abstract: "Add a folder or an LVM thin pool to the pool's storage.",
+            commandName: "add", abstract: "Add a folder or an LVM thin pool as a repository.",
             discussion: """
                 The folder must exist. If it is on shared storage, first mount it under the same path on all servers. Existing files in \
                 the folder do not change.

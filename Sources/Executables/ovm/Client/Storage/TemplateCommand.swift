@@ -16,8 +16,8 @@ struct TemplateCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create", abstract: "Make a template from a virtual machine.",
             discussion: """
-                First delete keys, passwords and other unique data in the guest. Then stop the virtual machine. The command copies its \
-                disks into the template. The virtual machine itself does not change.
+                The command copies the virtual machine's disks into a new template, and leaves the original unchanged. Before you run it, \
+                delete any keys and passwords that the copies must not inherit. Then stop the virtual machine.
 
                   ovm template create web01
                   ovm template create web01 --name web --description "nginx, as of May"

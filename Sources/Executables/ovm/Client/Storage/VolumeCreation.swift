@@ -6,11 +6,12 @@ import ArgumentParser
 struct VolumePlaceArguments: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The repository for new disks (default: the original's for a copy, otherwise the pool's choice).", valueName: "name"),
+            "The repository for new disks. By default, a copy uses the repository of its original. Otherwise the pool chooses.",
+            valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
     @Option(
-        help: ArgumentHelp("The group that shares what you create (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("The group to share the result with (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 }

@@ -25,9 +25,9 @@ struct WebSocketOpening: Hashable, Sendable {
         }
         let offered = Self.names(headers["sec-websocket-protocol"])
         guard offered.isEmpty || offered.contains(WebSocketHandshake.subprotocol) else {
-            throw .badValue(
+            throw .badField(
                 "Sec-WebSocket-Protocol", headers["sec-websocket-protocol"] ?? "",
-                expected: "\(WebSocketHandshake.subprotocol), or nothing")
+                expected: "\(WebSocketHandshake.subprotocol), or omit the header")
         }
         answer = WebSocketHandshake.answer(to: key)
         isSubprotocolNamed = !offered.isEmpty
