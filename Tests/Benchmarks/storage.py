@@ -96,6 +96,8 @@ class Guest:
     def waits(self, work):
         """Writes 200 times a second during the work. Returns the milliseconds from the time when each write was due until its end."""
         os.sync()
+        # A disk can be busy with the work before, although `sync` has ended.
+        time.sleep(3)
         file, block, found = os.open(self.path, os.O_WRONLY | os.O_DIRECT | os.O_DSYNC), mmap.mmap(-1, 4096), []
         worker, due = threading.Thread(target=work), time.monotonic()
         worker.start()
@@ -268,8 +270,8 @@ def disturbance(contest, package, kind, options):
              "qemu-img convert, sync": lambda: contest.converted(package, kind, True)}
     for _ in range(options.repeats):
         for name, work in works.items():
-            waits.setdefault(name, []).extend(guest.waits(work))
-    slow = {name: statistics.quantiles(found, n=100)[-1] for name, found in waits.items()}
+            waits.setdefault(name, []).append(statistics.quantiles(guest.waits(work), n=100)[-1])
+    slow = {name: statistics.median(found) for name, found in waits.items()}
     return [row("a machine's write during an import, p99", "ms", slow["ovm"], name, slow[name], "", None) for name in list(works)[1:]]
 
 

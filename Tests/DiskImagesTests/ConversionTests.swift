@@ -22,9 +22,28 @@ struct ConversionTests {
         progress.read(Array(".50/100%)\r (12.50/100%)\r nonsense (x/100%) (999.99/100%)".utf8))
         #expect(reported.withLock { $0 } == [125])
 
-        // The second report would come within the same second.
         progress.read(Array("    (100.00/100%)\r".utf8))
-        #expect(reported.withLock { $0 } == [125])
+        #expect(reported.withLock { $0 } == [125, 1_000])
+    }
+
+    @Test("two programs convert a VMDK image in slices", arguments: [1, 3, 8])
+    func convertsSlices(mebibytes: Int) async throws {
+        // The disk ends within a mebibyte.
+        let content = Array(try workshop.makeDisk().dropLast(512))
+        try workshop.write(content, to: "short.raw")
+        let image = workshop.path(try workshop.convert("short.raw", to: "vmdk", "subformat=streamOptimized"))
+        let member = try #require(try await tool.inspect(image, name: "upload").members.first)
+        var limits = ImageLimits()
+        limits.sliceMebibytes = mebibytes
+        let reported = Mutex<[Int]>([])
+
+        try await DiskImageTool(limits: limits).convert(member, of: image, to: workshop.path("draft")) { value in
+            reported.withLock { $0.append(value) }
+        }
+
+        let (isSame, values) = (try workshop.read("draft") == content + [UInt8](repeating: 0, count: 512), reported.withLock { $0 })
+        #expect(isSame)
+        #expect(!values.isEmpty && values == values.sorted() && values.allSatisfy { $0 <= 1_000 })
     }
 
     @Test("a conversion that does not advance is ended")
@@ -43,7 +62,7 @@ struct ConversionTests {
         let image = workshop.path(try workshop.convert(to: "vmdk", "subformat=streamOptimized"))
         let member = try #require(try await tool.inspect(image, name: "upload").members.first)
         var limits = ImageLimits()
-        limits.pause = .seconds(1)
+        (limits.pause, limits.sliceMebibytes) = (.seconds(1), 4)
         let (impatient, draft) = (DiskImageTool(limits: limits), workshop.path("draft"))
 
         let text = await refusal { () throws(VolumeError) in

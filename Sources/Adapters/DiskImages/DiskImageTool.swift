@@ -49,14 +49,8 @@ package struct DiskImageTool: Sendable {
             }
             let target = try DraftFile(draft, bytes: Int64(member.size.count) << 20)
             if !isEmpty, try !shareBlocks(of: member, in: source, at: path, with: target, stop) {
-                var progress = ConversionProgress(patience: limits.patience(forDiskOf: member.size.count), report: progress)
-                try sandbox.run(
-                    .convert(member, of: path, to: draft, bytesPerSecond: bytesPerSecond),
-                    check: { () throws(VolumeError) in
-                        try stop.check()
-                        try progress.check()
-                        target.beginWriting()
-                    }, onOutput: { progress.read($0) })
+                try ImageConversion(member, of: path, to: target, limits, report: progress)
+                    .run(in: sandbox, bytesPerSecond: bytesPerSecond, stop)
             }
             target.keep()
         }

@@ -1,10 +1,12 @@
-/// Time limits for work on files that came from outside.
+/// Limits for work on files that came from outside.
 package struct ImageLimits: Hashable, Sendable {
     /// The time in which qemu-img must describe an image. A sound image takes a few milliseconds.
     package var inspection: Duration = .seconds(30)
     /// The time in which a conversion must advance by one percent, for each percent of the disk at the slowest speed that counts as work.
     package var pause: Duration = .seconds(600)
     package var slowestMebibytesPerSecond = 1
+    /// The smallest slice of a disk that one program converts. The start of a program must not matter beside the time for its slice.
+    package var sliceMebibytes = 128
 
     package init() {}
 

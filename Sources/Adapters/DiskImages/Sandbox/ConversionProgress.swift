@@ -3,12 +3,10 @@ import AgentPorts
 /// Reads the progress that `qemu-img convert -p` prints, such as `    (12.00/100%)`. Ends a conversion that does not advance.
 struct ConversionProgress {
     private static let longest = 64
-    private static let interval: Duration = .seconds(1)
 
     private let patience: Duration
     private let report: (Int) -> Void
     private var advanced = ContinuousClock.now
-    private var reported: ContinuousClock.Instant?
     private var permille = 0
     /// The beginning of a number whose end has not arrived.
     private var text: [UInt8] = []
@@ -41,10 +39,7 @@ struct ConversionProgress {
     private mutating func advance(to value: Int?) {
         guard let value, value > permille else { return }
         permille = value
-        let now = ContinuousClock.now
-        advanced = now
-        if let reported, now < reported + Self.interval { return }
-        reported = now
+        advanced = .now
         report(value)
     }
 

@@ -1,14 +1,15 @@
 import AgentPorts
 import CLinuxFiles
 import Glibc
+import Synchronization
 
 /// A new file that another program fills. It is deleted again unless the work succeeds.
-final class DraftFile {
-    private let path: String
+final class DraftFile: Sendable {
+    let path: String
     private let bytes: Int64
-    private var isOurs: Bool
     /// Negative for a block device.
-    private var descriptor: Int32 = -1
+    private let descriptor: Int32
+    private let isKept = Atomic(false)
 
     /// - Parameters:
     ///   - path: a file that does not exist, or a block device, which stays as it is.
@@ -16,20 +17,19 @@ final class DraftFile {
     init(_ path: String, bytes: Int64) throws(VolumeError) {
         self.path = path
         self.bytes = bytes
-        isOurs = !Sandbox.isDevice(path)
-        guard isOurs else { return }
-        let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard file >= 0 else {
-            isOurs = false
-            throw .system("create \(path)", errno)
+        guard !Sandbox.isDevice(path) else {
+            descriptor = -1
+            return
         }
-        descriptor = file
+        descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw .system("create \(path)", errno) }
         try clear()
     }
 
     deinit {
-        if descriptor >= 0 { close(descriptor) }
-        if isOurs { unlink(path) }
+        guard descriptor >= 0 else { return }
+        close(descriptor)
+        if !isKept.load(ordering: .sequentiallyConsistent) { unlink(path) }
     }
 
     /// Makes the file one hole of the full size.
@@ -60,5 +60,5 @@ final class DraftFile {
     }
 
     /// The file is complete.
-    func keep() { isOurs = false }
+    func keep() { isKept.store(true, ordering: .sequentiallyConsistent) }
 }

@@ -17,26 +17,34 @@ extension Sandbox.Job {
             program: qemuImage, package: "qemu-utils", arguments: ["map", "--output=json", address(of: member, in: path)], source: path)
     }
 
-    /// `qemu-img convert` for one image of a package. The draft has its size already, and reads as zeros.
-    static func convert(_ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64) -> Sandbox.Job {
-        Sandbox.Job(
+    /// `qemu-img convert` for one slice of an image's disk. The draft has its size already, and reads as zeros.
+    static func convert(
+        _ slice: ImageConversion.Slice, of member: PackageMember, in path: String, to draft: String, bytesPerSecond: Int64
+    ) -> Sandbox.Job {
+        let window = "\"driver\":\"raw\",\"offset\":\(slice.offset)," + (slice.length.map { "\"size\":\($0)," } ?? "")
+        // Another program may write another slice at the same time.
+        let target = "{\"driver\":\"\(driver(of: draft))\",\"locking\":\"off\",\"filename\":\"\(Sandbox.draft)\"}"
+        return Sandbox.Job(
             program: qemuImage, package: "qemu-utils",
             arguments: [
-                "convert", "-p", "-n", "--target-is-zero", "-r", "\(bytesPerSecond)", "-O", "raw", address(of: member, in: path),
-                Sandbox.draft,
+                "convert", "-p", "-n", "--target-is-zero", "-r", "\(bytesPerSecond)", "-O", "raw",
+                "json:{\(window)\"file\":\(image(of: member, in: path))}", "json:{\(window)\"file\":\(target)}",
             ], source: path, draft: draft)
     }
 
+    private static func driver(of path: String) -> String { Sandbox.isDevice(path) ? "host_device" : "file" }
+
+    private static func address(of member: PackageMember, in path: String) -> String { "json:\(image(of: member, in: path))" }
+
     /// The image as QEMU finds it in the sandbox. The format is given, so QEMU never guesses it. `"backing":null` keeps QEMU from opening
     /// the file that a header names.
-    private static func address(of member: PackageMember, in path: String) -> String {
-        let driver = Sandbox.isDevice(path) ? "host_device" : "file"
-        let file = "{\"driver\":\"\(driver)\",\"filename\":\"\(Sandbox.source)\"}"
+    private static func image(of member: PackageMember, in path: String) -> String {
+        let file = "{\"driver\":\"\(driver(of: path))\",\"filename\":\"\(Sandbox.source)\"}"
         // Only a package has something before its first image. QEMU wants whole sectors, and tar fills the last one with zeros.
         let sectors = (member.length + ImageHeader.sectorBytes - 1) / ImageHeader.sectorBytes
         let place = member.offset == 0 ? "" : "\"offset\":\(member.offset),\"size\":\(sectors * ImageHeader.sectorBytes),"
         let part = "{\"driver\":\"raw\",\(place)\"file\":\(file)}"
-        return member.format == .raw ? "json:\(part)" : "json:{\"driver\":\"\(member.format.rawValue)\",\"backing\":null,\"file\":\(part)}"
+        return member.format == .raw ? part : "{\"driver\":\"\(member.format.rawValue)\",\"backing\":null,\"file\":\(part)}"
     }
 }
 
