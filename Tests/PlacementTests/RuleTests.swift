@@ -143,7 +143,7 @@ struct RuleTests {
 
         #expect(texts.allSatisfy { !$0.isEmpty && !$0.contains("secret") })
         #expect(
-            texts[0].hasSuffix("\(kind == .affinity ? "together with" : "apart from") this virtual machine because of a rule"))
+            texts[0].hasSuffix("\(kind == .affinity ? "together with" : "apart from") this virtual machine (placement rule)"))
         #expect(texts[2] == "cannot open /a, which another virtual machine uses")
         #expect(decision.naming(machines: { _ in true }, rules: { _ in true }) == decision)
     }

@@ -66,7 +66,7 @@ package struct DiskImageTool: Sendable {
             let target = try DraftFile(draft, bytes: 0)
             let end = ContinuousClock.now + limits.inspection
             _ = try sandbox.output(of: .makeCD(of: documents.files.map(\.name), in: folder.path, to: draft)) { () throws(VolumeError) in
-                try Self.check(stop, until: end, "create the CD image")
+                try Self.check(stop, until: end, "prepare the settings for the machine's first boot")
             }
             target.keep()
         }

@@ -33,7 +33,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):
-            "The name \(name.debugDescription) is neither a DNS name nor an IP address. Correct `--query`."
+            "The name \(name.debugDescription) is neither a DNS name nor an IP address. Use a valid host in the option `--query`."
         case .keyFileUnsafe(let path, let reason):
             """
             The private key \(path) \(reason). Correct this with `chown` and `chmod 600`. \

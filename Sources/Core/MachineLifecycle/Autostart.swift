@@ -29,7 +29,7 @@ extension MachineStep {
         machine.awaitedStart?.failures.append(FailedStart(server: placement.server, cause: short))
         let failures = machine.awaitedStart?.failures ?? []
         guard machine.awaitedStart?.isGivenUp == true else {
-            return endPlacement(.off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will try again."))
+            return endPlacement(.off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will retry the start."))
         }
         let reasons = failures.map { "On server \(servers[$0.server].name): \($0.cause)" }.joined(separator: " ")
         endPlacement(

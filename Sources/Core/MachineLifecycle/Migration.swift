@@ -155,7 +155,7 @@ extension MachineStep {
         note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) \(end): \(cause)")
         guard machine.status == .migrating else { return }
         // The guest may still be suspended for the last part of the transfer. Its server reports when it runs again.
-        explain("Server \(server.name) keeps the virtual machine. The migration to server \(target) \(end): \(cause)", isNoted: false)
+        explain("The machine is still on server \(server.name). The migration to server \(target) \(end): \(cause)", isNoted: false)
     }
 
     /// Marks the target's copy of the guest as a leftover, so that the target deletes it.

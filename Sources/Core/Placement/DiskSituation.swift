@@ -144,7 +144,7 @@ extension PlacementRefusal {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
-                return "Replace the disk that is in use. An administrator can see who uses it: ovm vm explain \(machine)."
+                return "Give this machine another disk. An administrator can see who uses the current one: ovm vm explain \(machine)."
             }
             guard !holder.isSuspended else {
                 return "To free the disk, resume \(holder.name), then stop it: ovm vm resume \(holder.name)."
@@ -171,8 +171,8 @@ extension PlacementRefusal {
                 """
         case .storageNotMounted(let root):
             return """
-                Mount \(root), or wait until that storage responds. If the disks are no longer on shared storage, cancel the machine's \
-                automatic start: ovm vm stop \(machine).
+                Mount \(root), or wait until that storage responds. After an outage, the machine needs that storage to start \
+                automatically. If its disks are no longer on shared storage, cancel the automatic start: ovm vm stop \(machine).
                 """
         default: return nil
         }

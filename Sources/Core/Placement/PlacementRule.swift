@@ -77,13 +77,13 @@ package struct RuleConflict: Hashable, Sendable {
 
     /// The reason for refusing a server, as a text that follows its name.
     package var refusal: String {
-        let reason = rule.map { "(rule \($0))" } ?? "because of a rule"
+        let reason = rule.map { "(rule \($0))" } ?? "(placement rule)"
         switch kind {
         case .antiAffinity:
             return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
                 ?? "hosts a virtual machine that must stay apart from this virtual machine \(reason)"
         case .affinity:
-            return machines.map { "does not host \($0)\(place), which must stay together with this virtual machine \(reason)" }
+            return machinesWithPlace.map { "does not host \($0), which must stay together with this virtual machine \(reason)" }
                 ?? "does not host the virtual machines that must stay together with this virtual machine \(reason)"
         }
     }
@@ -93,15 +93,14 @@ package struct RuleConflict: Hashable, Sendable {
         let rule = rule.map { "the soft rule \($0)" } ?? "a soft rule"
         switch kind {
         case .antiAffinity: return "breaks \(rule)" + (machines.map { ", because it hosts \($0)" } ?? "")
-        case .affinity: return "breaks \(rule)" + (machines.map { ", because it does not host \($0)\(place)" } ?? "")
+        case .affinity: return "breaks \(rule)" + (machinesWithPlace.map { ", because it does not host \($0)" } ?? "")
         }
     }
 
     /// The names of the machines. Nil if the reader may not see them.
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more" : "\($0)" } }
-    private var place: String {
-        guard let server else { return "" }
-        guard count > 1, let machine else { return " (on \(server))" }
-        return " (\(machine) is on \(server))"
+    private var machinesWithPlace: String? {
+        guard let machine, let server else { return machines }
+        return count > 1 ? "\(machine) (on \(server)) and \(count - 1) more" : "\(machine) (on \(server))"
     }
 }

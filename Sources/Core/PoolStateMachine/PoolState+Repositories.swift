@@ -108,7 +108,9 @@ extension PoolState {
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)
             guard names.count == 2, names.allSatisfy({ NameRule.accepts(String($0), longest: 100) }) else {
-                throw Refused(.invalidValue, "Name the LVM volume group and the thin pool, as in vg0/thin. `lvs` lists both.")
+                throw Refused(
+                    .invalidValue,
+                    "The name of the thin pool is invalid. Enter the LVM volume group and the thin pool, as in vg0/thin. `lvs` lists both.")
             }
         }
         guard !repositories.values.contains(where: { $0.place.identity == place.identity }) else {

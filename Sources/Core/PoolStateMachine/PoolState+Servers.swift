@@ -248,13 +248,14 @@ extension PoolState {
         guard bound.isEmpty else {
             let names = bound.prefix(5).compactMap { machines[$0]?.name.text }
             let first = names.first ?? "NAME"
+            let advice = "Migrate or stop each machine first: `ovm vm migrate \(first)` or `ovm vm stop \(first)`."
             throw Refused(
                 .serverInUse,
                 """
                 Server \(server.name) cannot be removed, because it still has \
                 \(bound.count == 1 ? "1 virtual machine" : "\(bound.count) virtual machines"): \
                 \(names.joined(separator: ", "))\(bound.count > 5 ? " and \(bound.count - 5) more" : ""). \
-                \(view.isHeard ? "Migrate or stop each first: `ovm vm migrate \(first)` or `ovm vm stop \(first)`." : view.silenceAndCure)
+                \(view.isHeard ? advice : view.silenceAndCure)
                 """)
         }
         if let stray = server.strays.first {

@@ -129,7 +129,7 @@ extension PoolState {
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) is still running storage task \(job.id). \
+            Server \(server.name) has not finished storage task \(job.id). \
             \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.silenceAndCure)
             """)
     }

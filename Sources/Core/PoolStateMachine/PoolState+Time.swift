@@ -27,7 +27,7 @@ extension PoolState {
             entry, .pool, pool?.name ?? "", .timeCorrected,
             """
             The pool's time was \(ahead) s ahead of the real time and has been set back. If a token or an account was created while \
-            the time was wrong, its lifetime now counts from this moment.
+            the time was wrong, this correction restarts its lifetime.
             """)
     }
 }

@@ -80,7 +80,7 @@ extension PoolState {
                 .invalidValue,
                 """
                 Volume \(original.name) has a size of \(original.size), so its copy cannot have a size of \(wanted). Choose \
-                \(original.size.count)M\(disks.contains(original.kind) ? " or more" : "").
+                \(original.size.count)M\(disks.contains(original.kind) ? " or more" : ", because a CD image cannot be resized").
                 """)
         }
         try check(wanted, of: definition.name)

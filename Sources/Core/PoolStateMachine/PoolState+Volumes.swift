@@ -146,7 +146,8 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                Volume \(volume.name) cannot be approved, because it \(volume.isFirstBoot ? "holds first-boot settings" : "is a disk"). \
+                Volume \(volume.name) cannot be approved, because it \
+                \(volume.isFirstBoot ? "holds first-boot settings" : "is a virtual machine disk"). \
                 Approve only CD images, uploaded disk images, OVA files and templates.
                 """)
         }
@@ -205,7 +206,7 @@ extension PoolState {
                 .volumeStateForbids, "Task \(job) is working on volume \(volume.name). Wait until the task ends: `ovm task watch \(job)`.")
         case .failed(let cause):
             throw Refused(
-                .volumeStateForbids, "Volume \(volume.name) is unusable after an error, and can only be deleted. The error was: \(cause)")
+                .volumeStateForbids, "Volume \(volume.name) is unusable after an error. Delete the volume. The error was: \(cause)")
         }
     }
 }

@@ -21,7 +21,7 @@ package enum ClientError: Error, Hashable, Sendable {
     package var message: String {
         switch self {
         case .unreachable(let cause):
-            "No Server Pool Master can be reached: \(cause) Check that a majority of the pool's agents are running, then try again."
+            "No Server Pool Master can be reached. \(cause) Check that a majority of the pool's agents are running, then try again."
         case .outcomeUnknown(let cause):
             "The outcome of the request is unknown: \(cause) Check whether the change was made. If not, repeat the command."
         case .problem(let problem):

@@ -123,7 +123,7 @@ extension PeerNetwork: TransferPort {
     package func awaitTransfer(_ transfer: DomainTransfer) async throws(TransferFailure) -> any TransferStream {
         let attempt = TransferAttempt(machine: transfer.machine, epoch: transfer.epoch)
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
-        guard board.awaited[attempt] == nil else { throw TransferFailure("The target server was asked twice for this migration.") }
+        guard board.awaited[attempt] == nil else { throw TransferFailure("The target server is already waiting for this migration.") }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
         let met = eventLoop.makePromise(of: PeerTransferStream.self)

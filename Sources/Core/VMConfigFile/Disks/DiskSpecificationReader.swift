@@ -45,7 +45,7 @@ struct DiskSpecificationReader {
             guard Self.isName(entry.key[...]), entry.key == "target" || entry.key == "uname" || !value.utf8.contains(UInt8(ascii: ","))
             else {
                 throw refusal(
-                    found: "the disk parameter \(DisplayText.quoted(entry.key)) with \(DisplayText.quoted(value))",
+                    found: "the disk parameter \(DisplayText.quoted(entry.key)) set to \(DisplayText.quoted(value))",
                     expected: "the value without commas. The parameter's name must be one word")
             }
             if entry.key == "target" || entry.key == "uname" {

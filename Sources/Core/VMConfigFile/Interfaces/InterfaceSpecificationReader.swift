@@ -32,7 +32,7 @@ struct InterfaceSpecificationReader {
             let value = String(SettingValue(entry.value).flatText[...].trimmed)
             guard DiskSpecificationReader.isName(entry.key[...]), !value.utf8.contains(UInt8(ascii: ",")) else {
                 throw refusal(
-                    found: "the interface parameter \(DisplayText.quoted(entry.key)) with \(DisplayText.quoted(value))",
+                    found: "the interface parameter \(DisplayText.quoted(entry.key)) set to \(DisplayText.quoted(value))",
                     expected: "the value without commas. The parameter's name must be one word")
             }
             try readNamed(entry.key, value)

@@ -17,8 +17,8 @@ struct PoolRecoverCommand: AsyncParsableCommand {
 
             1. Stop the agent on each surviving server.
 
-            2. Find out which surviving server has the newest data. On each of them, run `ovm pool recover` and press only Enter at the \
-            prompt. This changes nothing, and prints two numbers: term and index.
+            2. Find the surviving server with the newest data. On each surviving server, run `ovm pool recover`. At the prompt, press \
+            Enter without typing a name. The command changes nothing, and prints two numbers: term and index.
 
             3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
 

@@ -98,7 +98,7 @@ struct Attempts {
     private var verdict: ClientError {
         if let doubt, !isReading { return .outcomeUnknown(cause: doubt) }
         if let limit { return .problem(limit) }
-        return .unreachable(cause: causes.isEmpty ? "the list of servers in the pool file is empty." : causes.joined(separator: " "))
+        return .unreachable(cause: causes.isEmpty ? "The list of servers in the pool file is empty." : causes.joined(separator: " "))
     }
 
     /// Drops the server's opening words and its advice, because the client's message has its own.

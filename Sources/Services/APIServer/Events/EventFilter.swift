@@ -31,9 +31,9 @@ struct EventFilter: Sendable {
 
     /// - Throws: a refusal of the first invalid value.
     init(_ request: APIRequest) throws(APIRefusal) {
-        object = try Self.kindAndName("object", Self.objectKinds, like: "KIND/NAME (such as vm/web01), KIND/ or NAME", in: request)
+        object = try Self.kindAndName("object", Self.objectKinds, like: "`KIND/NAME` (such as vm/web01), `KIND/` or `NAME`", in: request)
         principal = try Self.kindAndName(
-            "principal", Self.principalKinds, like: "KIND/NAME (such as operator/admin), KIND/ or NAME", in: request)
+            "principal", Self.principalKinds, like: "`KIND/NAME` (such as operator/admin), `KIND/` or `NAME`", in: request)
         kinds = try Self.kinds(in: request)
         from = try Self.time("from", in: request)
         to = try Self.time("to", in: request)

@@ -226,7 +226,7 @@ enum OpenAPIProblems {
             .serverInUse,
             """
             Server beta cannot be removed, because it still has 1 virtual machine: web01. \
-            Migrate or stop each first: `ovm vm migrate web01` or `ovm vm stop web01`.
+            Migrate or stop each machine first: `ovm vm migrate web01` or `ovm vm stop web01`.
             """),
         "declareServerDead": PoolRefusal(
             .serverAlive,

@@ -44,7 +44,7 @@ struct JoinReading: Sendable {
     }
 
     private static func address(_ text: String, _ what: String) throws(APIRefusal) -> NetworkAddress {
-        guard let address = NetworkAddress(text) else { throw .badField(what, text, expected: "HOST:PORT, with [HOST]:PORT for IPv6") }
+        guard let address = NetworkAddress(text) else { throw .badField(what, text, expected: "HOST:PORT, or [HOST]:PORT for IPv6") }
         return address
     }
 
@@ -80,7 +80,8 @@ struct JoinReading: Sendable {
 
     private static func code(_ text: String) throws(APIRefusal) -> [UInt8] {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
-            throw .badField("signingRequestCode", text, expected: "the HMAC-SHA-256 of the signing request with the secret, in base64url")
+            throw .badField(
+                "signingRequestCode", text, expected: "the signing request's HMAC-SHA-256 in base64url. Its key is the join token's secret")
         }
         return bytes
     }

@@ -34,7 +34,7 @@ extension PoolAPI {
             throw APIRefusal(.badRequest, cause: "The limit of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
         }
         if let seconds = wanted.voterReplacementSeconds {
-            try Self.check(Int(seconds), "number of seconds before an unreachable voter is replaced", PoolLimits.voterReplacementSeconds)
+            try Self.check(Int(seconds), "voter replacement delay in seconds", PoolLimits.voterReplacementSeconds)
         }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,

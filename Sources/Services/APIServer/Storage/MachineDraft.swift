@@ -196,7 +196,8 @@ private struct VolumeNames: Sendable {
             if !taken.contains(name), !state.isTaken(name) { return name }
         }
         throw APIRefusal(
-            .conflict, cause: "The pool cannot name the new volume: \(beginning)-\(word)1, \(beginning)-\(word)2 and so on all exist.",
+            .conflict,
+            cause: "The pool found no free name for the new volume. It tried \(beginning)-\(word)1, \(beginning)-\(word)2 and so on.",
             cure: "List the disks with `ovm disk ls`, and delete those that you no longer need.")
     }
 }

@@ -122,7 +122,7 @@ extension PoolAPI {
 
     static func wrongOffset(_ offset: Int64, expected: Int64) -> APIRefusal {
         APIRefusal(
-            .conflict, cause: "The server has received \(expected) bytes of the file, but this request continues at byte \(offset).",
+            .conflict, cause: "The server has received \(expected) bytes of the file, but this request starts at byte \(offset).",
             cure: "Continue at byte \(expected).")
     }
 

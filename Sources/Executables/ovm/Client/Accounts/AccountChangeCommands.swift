@@ -38,7 +38,7 @@ struct AccountSetCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @Argument(help: "The account's name.", completion: .accountNames) var name: String
     @Option(help: "The account's new role.") var role: AccountRole?
-    @Option(help: "For the role viewer: show the whole pool, or only the objects of the account's groups.") var sees: Sight?
+    @Option(help: "What a viewer account can see: the whole pool, or only the objects of its groups.") var sees: Sight?
     @Option(help: ArgumentHelp("Groups to add the account to.", valueName: "group,group"), completion: .groupLists)
     var addGroup: NameListArgument?
     @Option(help: ArgumentHelp("Groups to remove the account from.", valueName: "group,group"), completion: .groupLists)

@@ -124,8 +124,8 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate-token", abstract: "Replace all tokens of an account with a new one.",
             discussion: """
-                The account's old tokens and login sessions stop working immediately. For the pool's first account, admin, the certificate \
-                in /var/lib/ovm/operator stops working too.
+                The account's old tokens and login sessions stop working immediately. If the account is admin (the pool's first account), \
+                its certificate in /var/lib/ovm/operator stops working too.
 
                 For someone else's account, the command prints the new token. --pool-file writes it to a new pool file instead.
 

@@ -68,7 +68,9 @@ struct EventCommand: AsyncParsableCommand {
                 """)
 
         @OptionGroup var options: ReadingOptions
-        @Option(help: ArgumentHelp("Start after this index from `ovm event ls` (default: only new events).", valueName: "index"))
+        @Option(
+            help: ArgumentHelp(
+                "Start after this number in the column INDEX of `ovm event ls` (default: only new events).", valueName: "index"))
         var since: UInt64?
         @OptionGroup var filter: EventFilterOptions
 
@@ -99,7 +101,7 @@ struct EventFilterOptions: ParsableArguments {
             "Only events caused by an account (anna or operator/anna), a server (server/alpha), or the pool itself (master/).",
             valueName: "principal"))
     var by: String?
-    @Option(help: ArgumentHelp("Only events of these kinds, separated by commas: vm-placed,vm-stopping.", valueName: "kinds"))
+    @Option(help: ArgumentHelp("Only events of these kinds, separated by commas, such as vm-placed,vm-stopping.", valueName: "kinds"))
     var kind: String?
 
     func text(from: APITime? = nil, to: APITime? = nil) -> EventFilterText {

@@ -10,11 +10,11 @@ struct AutostartArguments: ParsableArguments {
     }
 
     @Option(
-        help: "Restart the virtual machine if its server loses power or is declared dead. New virtual machines have 'on'.")
+        help: "Restart the virtual machine if its server loses power or is declared dead. The default for a new virtual machine is 'on'.")
     var autostart: Switch?
     @Option(
         help: ArgumentHelp(
-            "The start order after a power cut, from 0 (first) to 9 (last). New virtual machines have 5.",
+            "The start order after a power cut, from 0 (first) to 9 (last). The default for a new virtual machine is 5.",
             valueName: "number"))
     var startOrder: Int?
     @Option(

@@ -13,8 +13,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             --preferred limits the servers that a virtual machine may run on; --preferred "" allows all servers. If you have copied a \
             virtual machine's local disks to another server, set --preferred to that server.
 
-            `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). A rule can also select virtual \
-            machines by tag. To take a virtual machine out of such a rule, remove its tag with `ovm vm tag rm`.
+            `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). If a virtual machine is in a \
+            rule because of a tag, use `ovm vm tag rm` instead of --remove-rule.
 
             After a server loses power, the pool restarts the virtual machines that were running there. Those with --start-order 0 start \
             first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay 30s`, virtual machines with --start-order 2 \

@@ -67,8 +67,8 @@ extension VirtualMachineConfigurationCommand {
                 The command prints the result to standard output. Comments in the original file are dropped. The command warns about \
                 likely mistakes, such as two interfaces with the same MAC address.
 
-                By default, the result keeps all settings, even those that Xen's xl cannot read. The option --for xl comments out those \
-                settings, and changes the disk access mode `w!` (shared write) to `rw`. The command warns about each of these changes.
+                By default, the result keeps all settings, even those that Xen's xl cannot read. With `--for xl`, the command comments \
+                out those settings, and changes the disk access mode `w!` (shared write) to `rw`. It warns about each of these changes.
 
                   ovm vm config convert web01.cfg > web01.xl.cfg
                 """)

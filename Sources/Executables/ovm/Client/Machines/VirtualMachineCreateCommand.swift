@@ -7,7 +7,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create a virtual machine: from a template, with empty disks, or from a vm.cfg.",
         discussion: """
-            By default, the pool generates a vm.cfg from your options. With --template, it starts from the template's settings. Without a \
+            By default, the pool generates a vm.cfg from your options. With --template, the pool uses the template's settings. Without a \
             template, you get an HVM virtual machine with a VNC display and one network interface. To change the vm.cfg later, use `ovm vm \
             edit`.
 

@@ -12,7 +12,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
 
             The edit fails if the pool refuses your changes, or if somebody else has changed the vm.cfg in the meantime. The command then \
-            saves your version in a file. To continue editing, pass that file to --file.
+            saves your version in a file. To continue editing, pass that file to --file. The file replaces the whole vm.cfg and \
+            overwrites any change by somebody else. To keep their change, start over without --file.
 
               ovm vm edit web01
               EDITOR=nano ovm vm edit web01 --reason "new network"
@@ -58,6 +59,13 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
 
     /// Prints where the text is, and the command that continues with it.
     private static func explain(_ path: String, _ name: String) {
-        Console.note("Your edits are saved in \(path). To continue editing: ovm vm edit \(name) --file \(path)\n")
+        Console.note(
+            """
+            Your edits are saved in \(path).
+            If somebody else has changed the vm.cfg, do not use --file: you would overwrite their change. Start over with \
+            `ovm vm edit \(name)`, and copy your edits from the saved file.
+            Otherwise, continue editing: ovm vm edit \(name) --file \(path)
+
+            """)
     }
 }

@@ -75,7 +75,10 @@ struct PoolSetCommand: AsyncParsableCommand {
     var correctTime = false
     @Option(
         help: ArgumentHelp(
-            "Change the settings only if `ovm pool settings` still shows this index as 'last change'.", valueName: "index"))
+            """
+            Avoid overwriting somebody else's change. Pass the number that `ovm pool settings` shows as 'last change'. The command fails \
+            if the settings have changed since then.
+            """, valueName: "number"))
     var ifMatch: UInt64?
 
     func validate() throws {

@@ -46,7 +46,7 @@ struct PoolMasterCommand: AsyncParsableCommand {
             try console.show(answered) { PoolText.table(of: answered.document) }
             if answered.document.master == nil {
                 throw ClientError.unreachable(
-                    cause: "server \(answered.document.answeredBy.name) answers, but has no contact with a master.")
+                    cause: "Server \(answered.document.answeredBy.name) answers, but has no contact with a master.")
             }
         }
     }

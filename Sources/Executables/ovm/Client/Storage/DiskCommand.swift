@@ -116,7 +116,7 @@ struct DiskCommand: AsyncParsableCommand {
         var repository: String?
         @Flag(help: "Only disks that no virtual machine uses.")
         var unused = false
-        @Flag(help: "Also list CD images, the disks of templates, and disk images and OVA files that were uploaded for an import.")
+        @Flag(help: "Also list CD images, template disks, and files uploaded for an import (disk images and OVA files).")
         var all = false
 
         func run() async throws {
@@ -155,9 +155,9 @@ struct DiskCommand: AsyncParsableCommand {
             discussion: """
                 If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
 
-                The data of a deleted disk is kept for a day. If the repository is over 80% full, the data is removed within an hour. In a \
-                folder repository, the data is in the subfolder .bin. In an LVM repository, it is in a logical volume whose name begins \
-                with .bin.
+                A deleted disk normally stays in the repository's bin for a day. If the repository is over 80% full, the bin is emptied \
+                within an hour. In a folder repository, the bin is the subfolder `.bin`. In an LVM repository, look for logical volumes \
+                whose names begin with `.bin`.
 
                   ovm disk rm data
                   ovm disk rm web01-disk1 web01-disk2

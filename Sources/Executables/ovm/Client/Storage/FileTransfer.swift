@@ -19,7 +19,8 @@ struct FileSourceArguments: ParsableArguments {
         name: .customLong("sha256"), help: ArgumentHelp("The expected SHA-256 checksum of the file, in hexadecimal.", valueName: "digits"))
     var digest: String?
     @Option(
-        help: ArgumentHelp("The group to share the result with (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp(
+            "The group that shares the new disk, CD image or template (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 

@@ -16,8 +16,8 @@ struct TemplateCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create", abstract: "Make a template from a virtual machine.",
             discussion: """
-                The command copies the virtual machine's disks into a new template, and leaves the original unchanged. Before you run it, \
-                delete any keys and passwords that the copies must not inherit. Then stop the virtual machine.
+                The command copies the virtual machine's disks into a new template, and leaves the original unchanged. First log in to the \
+                guest and delete any keys and passwords that the copies must not inherit. Then stop the virtual machine.
 
                   ovm template create web01
                   ovm template create web01 --name web --description "nginx, as of May"

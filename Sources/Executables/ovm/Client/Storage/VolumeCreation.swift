@@ -5,13 +5,13 @@ import ArgumentParser
 /// The place and the group of a new disk.
 struct VolumePlaceArguments: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
-            "The repository for new disks. By default, a copy uses the repository of its original. Otherwise the pool chooses.",
-            valueName: "name"),
+        help: ArgumentHelp("The repository for new disks (default: chosen automatically).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
     @Option(
-        help: ArgumentHelp("The group to share the result with (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp(
+            "The group that shares the new disk, template or virtual machine (default: your group, if you have only one).",
+            valueName: "group"),
         completion: .groupNames)
     var group: String?
 }
