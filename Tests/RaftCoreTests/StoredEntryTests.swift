@@ -54,6 +54,34 @@ struct StoredEntryTests {
         #expect(pool.violations == [])
     }
 
+    @Test("a leader keeps working if a follower dies while it catches up, and a snapshot then drops its next entries (hazard L7)")
+    func silentFollowerBehindSnapshot() {
+        var settings = RaftSettings()
+        (settings.entriesInMemory, settings.messageEntries, settings.inflightMessages, settings.trailingEntries) = (4, 2, 8, 0)
+        var pool = Pool(voters(1, 2, 3), settings: settings)
+        pool.elect(1)
+        for number in 1...60 { pool.propose("x\(number)", at: 1) }
+        let late = pool.network.filter { $0.receiver == server(3) }
+        pool.cut(3)
+        pool.elapse(100)
+        // One acknowledgement makes room for another message. The leader sends none, because the next entries are only on its disk.
+        pool.heal()
+        for packet in late.prefix(1) { pool.deliver(packet) }
+        pool.settle()
+        pool.cut(3)
+        pool.elapse(2_000)
+        let before = pool[1].progress(of: server(3))
+        pool.compact(1)
+
+        pool.propose("next", at: 1)
+        pool.heal()
+        pool.elapse(2_000)
+
+        #expect(before?.state == .replicate && before?.isRecentlyActive == false)
+        #expect(pool[3].appliedIndex == pool[1].lastIndex && pool[3].snapshotIndex == pool[1].snapshotIndex)
+        #expect(pool.violations == [])
+    }
+
     @Test("entries from the disk stay readable after a snapshot, for a follower that is a little behind")
     func readsBehindSnapshot() {
         var pool = pool()

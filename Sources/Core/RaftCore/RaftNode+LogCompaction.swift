@@ -44,8 +44,10 @@ extension RaftNode {
 
     /// Begins to send the snapshot, because the peer needs entries that were dropped.
     mutating func beginSnapshot(to position: Int) {
-        // A silent peer would not receive the parts. Its next answer starts the transfer.
+        // A silent peer would not receive the parts. Its next answer starts the transfer. In the state `replicate`, the leader would try to
+        // send the dropped entries for ever (hazard L7).
         guard let snapshot, isRecentlyActive(leading.peers[position]) else {
+            leading.peers[position].probe(from: leading.peers[position].nextIndex)
             leading.peers[position].isProbePaused = true
             return
         }
