@@ -1,7 +1,7 @@
 /// The limits of the storage's engines, and the programs that they use.
 package struct VolumeStorageSettings: Sendable {
     /// The limit for all copies, uploads and downloads of this server together, and for each import. Running machines use the same disks.
-    package var copyBytesPerSecond: Int64 = 256 << 20
+    package var copyBytesPerSecond: Int64 = 100 << 20
     /// The time that a deleted volume stays in the bin.
     package var binTime: Duration = .seconds(24 * 3_600)
     /// The longest time between two parts of an upload.
