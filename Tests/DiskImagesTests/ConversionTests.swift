@@ -62,7 +62,7 @@ struct ConversionTests {
         let image = workshop.path(try workshop.convert(to: "vmdk", "subformat=streamOptimized"))
         let member = try #require(try await tool.inspect(image, name: "upload").members.first)
         var limits = ImageLimits()
-        (limits.pause, limits.sliceMebibytes) = (.seconds(1), 4)
+        limits.pause = .seconds(1)
         let (impatient, draft) = (DiskImageTool(limits: limits), workshop.path("draft"))
 
         let text = await refusal { () throws(VolumeError) in

@@ -49,8 +49,8 @@ package struct DiskImageTool: Sendable {
             }
             let target = try DraftFile(draft, bytes: Int64(member.size.count) << 20)
             if !isEmpty, try !shareBlocks(of: member, in: source, at: path, with: target, stop) {
-                try ImageConversion(member, of: path, to: target, limits, report: progress)
-                    .run(in: sandbox, bytesPerSecond: bytesPerSecond, stop)
+                try ImageConversion(member, of: path, to: target, bytesPerSecond: bytesPerSecond, limits, report: progress)
+                    .run(in: sandbox, stop)
             }
             target.keep()
         }

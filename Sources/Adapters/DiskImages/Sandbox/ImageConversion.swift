@@ -23,48 +23,54 @@ final class ImageConversion: Sendable {
     /// The data of a disk is often at its beginning. With more slices than programs, both programs still get work.
     private static let mostSlices = 16
 
+    /// One program decompresses about half as much. Below this limit a second one would gain nothing, and halve the limit of the first.
+    private static let bytesPerSecondForTwo: Int64 = 256 << 20
+
     private let slices: [Slice]
-    private let job: @Sendable (Slice, _ bytesPerSecond: Int64) -> Sandbox.Job
+    private let job: @Sendable (Slice) -> Sandbox.Job
     private let draft: DraftFile
     private let patience: Duration
     private let report: @Sendable (Int) -> Void
     private let state = Mutex(State())
 
-    /// - Parameter report: called at most once a second, with the finished part from 0 to 1,000.
-    init(_ member: PackageMember, of path: String, to draft: DraftFile, _ limits: ImageLimits, report: @escaping @Sendable (Int) -> Void) {
-        let count = member.format == .vmdk ? min(max(1, member.size.count / limits.sliceMebibytes), Self.mostSlices) : 1
+    /// - Parameters:
+    ///   - bytesPerSecond: the limit for the writes of all programs together.
+    ///   - report: called at most once a second, with the finished part from 0 to 1,000.
+    init(
+        _ member: PackageMember, of path: String, to draft: DraftFile, bytesPerSecond: Int64, _ limits: ImageLimits,
+        report: @escaping @Sendable (Int) -> Void
+    ) {
+        let isForTwo = member.format == .vmdk && bytesPerSecond >= Self.bytesPerSecondForTwo
+        let count = isForTwo ? min(max(1, member.size.count / limits.sliceMebibytes), Self.mostSlices) : 1
         let length = Int64(member.size.count / count) << 20
         slices = (0..<count).map { Slice(offset: Int64($0) * length, length: $0 == count - 1 ? nil : length) }
-        job = { .convert($0, of: member, in: path, to: draft.path, bytesPerSecond: $1) }
+        job = { .convert($0, of: member, in: path, to: draft.path, bytesPerSecond: count > 1 ? bytesPerSecond / 2 : bytesPerSecond) }
         self.draft = draft
         patience = limits.patience(forDiskOf: member.size.count)
         self.report = report
     }
 
     /// Returns when all programs have ended.
-    ///
-    /// - Parameter bytesPerSecond: the limit for the writes of all programs together.
-    func run(in sandbox: Sandbox, bytesPerSecond: Int64, _ stop: StopSign) throws(VolumeError) {
-        let rate = slices.count > 1 ? max(1, bytesPerSecond / 2) : bytesPerSecond
+    func run(in sandbox: Sandbox, _ stop: StopSign) throws(VolumeError) {
         let others = DispatchGroup()
         if slices.count > 1 {
             others.enter()
             Thread.detachNewThread {
-                self.convertSlices(in: sandbox, bytesPerSecond: rate, stop)
+                self.convertSlices(in: sandbox, stop)
                 others.leave()
             }
         }
-        convertSlices(in: sandbox, bytesPerSecond: rate, stop)
+        convertSlices(in: sandbox, stop)
         others.wait()
         try checkFailure()
     }
 
-    private func convertSlices(in sandbox: Sandbox, bytesPerSecond: Int64, _ stop: StopSign) {
+    private func convertSlices(in sandbox: Sandbox, _ stop: StopSign) {
         do throws(VolumeError) {
             while let number = beginSlice() {
                 var progress = ConversionProgress(patience: patience) { self.advance(number, to: $0) }
                 try sandbox.run(
-                    job(slices[number], bytesPerSecond),
+                    job(slices[number]),
                     check: { () throws(VolumeError) in
                         try stop.check()
                         try checkFailure()
