@@ -59,3 +59,16 @@ def test_the_address_follows_the_slider_and_a_link_keeps_the_moment(tab, pool):
     page.go_back()
     expect(page).to_have_url(f"{pool.address}ui/vms?at=18")
     screen.check()
+
+
+def test_the_first_moment_has_its_own_events_and_names_no_master(tab):
+    screen = tab()
+    page = screen.open("?at=21")
+    page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
+
+    page.get_by_label("Entry of the log").press("Home")
+
+    expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text("Entry 2 of")
+    expect(page.locator(".events .at").first).to_have_text("2")
+    expect(page.locator(".pool-picture")).not_to_contain_text("master")
+    screen.check()

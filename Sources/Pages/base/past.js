@@ -3,6 +3,9 @@ import { useLayoutEffect, useRef, useState } from "./preact.js";
 import { get } from "./api.js";
 import { now, PoolView } from "./pool.js";
 
+/** The entry that founds the pool. There is no state before it. */
+export const FOUNDING = 2;
+
 /** Reads all pages of a moment. With `base`, they have only the machines that differ from those of that moment. */
 async function readPages(at, base) {
   const pages = [];
@@ -13,7 +16,7 @@ async function readPages(at, base) {
   return pages;
 }
 
-/** Takes a view to another moment, or makes a new one. A failure leaves the view as it was. */
+/** Takes a view to another moment, or makes a new one. A failure leaves the view as it was. The history does not know the master. */
 async function move(shown, index) {
   let pages;
   try {
@@ -26,9 +29,9 @@ async function move(shown, index) {
   const view = shown ?? Object.assign(new PoolView({ isPast: true }), { connection: "connected" });
   view.forget("servers");
   view.forget("rules");
-  for (const { servers, machines, rules, goneMachines, pool, time, answer, firstIndex } of pages) {
-    view.take({ servers, machines, rules, gone: { machines: goneMachines }, pool, time, index, master: answer.master, isComplete: true });
-    view.firstIndex = firstIndex ?? 1;
+  for (const { servers, machines, rules, goneMachines, pool, time, firstIndex } of pages) {
+    view.take({ servers, machines, rules, gone: { machines: goneMachines }, pool, time, index, isComplete: true });
+    view.firstIndex = Math.max(FOUNDING, firstIndex ?? 0);
   }
   return view;
 }

@@ -1,6 +1,7 @@
 // Who did what, when and why.
-import { html } from "../base/preact.js";
+import { html, useContext } from "../base/preact.js";
 import { get } from "../base/api.js";
+import { PoolContext } from "../base/pool.js";
 import { Empty, ProblemBox, Time, useReading } from "./basics.js";
 import { Icon } from "./icon.js";
 
@@ -19,14 +20,19 @@ const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 /** "operator anna" is what the log has. People know the name. */
 const who = (principal) => principal.replace(/^operator /, "");
 
-export function EventList({ query, version, limit = 200 }) {
+/** At an earlier moment, the list ends with the events of that entry. */
+export function EventList({ query = {}, version, limit = 200 }) {
+  const view = useContext(PoolContext);
+  // The pool leaves out the events at the time `to`. Later entries can have the same time as the shown one.
+  const wanted = view.isPast ? { ...query, to: new Date(Date.parse(view.time) + 1).toISOString() } : query;
   const { value, problem } = useReading(
-    (signal) => get("/events", { consistency: "stale", last: limit, ...query }, signal),
-    JSON.stringify(query),
+    (signal) => get("/events", { consistency: "stale", last: limit, ...wanted }, signal),
+    JSON.stringify(wanted),
     version,
   );
   if (!value) return problem ? html`<${ProblemBox} problem=${problem} />` : html`<div class="skeleton"></div>`;
-  if (!value.events.length)
+  const events = value.events.filter((event) => !view.isPast || event.index <= view.index);
+  if (!events.length)
     return html`
       <${Empty} icon="history" title="No events">
         Nothing of this kind is stored.
@@ -34,7 +40,7 @@ export function EventList({ query, version, limit = 200 }) {
     `;
   return html`
     <ol class="events">
-      ${[...value.events].reverse().map((event) => html`
+      ${events.reverse().map((event) => html`
         <li
           key=${`${event.index}.${event.ordinal}`}
           class=${BAD.test(event.kind) || /has the status Error/.test(event.message) ? "bad" : ""}>

@@ -1,5 +1,6 @@
 // The slider that takes every screen to an earlier moment.
 import { html } from "../base/preact.js";
+import { FOUNDING } from "../base/past.js";
 import { now, useChanges, usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { fullMoment } from "../base/words.js";
@@ -11,7 +12,7 @@ export function TimeBar() {
   useChanges(now);
   const at = Number(readRoute().query.get("at"));
   if (!at) return null;
-  const first = view.firstIndex ?? 1;
+  const first = view.firstIndex ?? FOUNDING;
   const isShown = view.isPast && view.index === at;
   const move = (index, options) => setQuery({ at: String(Math.max(first, Math.min(now.index, index))) }, options);
   return html`

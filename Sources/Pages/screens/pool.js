@@ -177,7 +177,7 @@ export function PoolScreen() {
           All events
         </a>`
       }>
-      <${EventList} query=${view.isPast ? { to: view.time } : {}} version=${view.index} limit=${8} />
+      <${EventList} version=${view.index} limit=${8} />
     <//>
   `;
 }
