@@ -20,7 +20,7 @@ extension PoolState {
                 .administratorNeeded,
                 """
                 The agent that received the request is too old to check the configuration. Ask an administrator to update that agent, or \
-                to make this change.
+                to run this command for you.
                 """)
         }
         let created = Set(plan.map { path(of: $0.volume) })

@@ -19,7 +19,7 @@ struct AutostartArguments: ParsableArguments {
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "After a power cut, give this virtual machine a head start over those with a higher --start-order: 0s (the default) to 10m.",
+            "How long the pool waits after it has started this machine, before it starts the next --start-order (0s to 10m; default: 0s).",
             valueName: "time"))
     var startDelay: DelayArgument?
 

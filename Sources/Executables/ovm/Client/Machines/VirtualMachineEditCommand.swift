@@ -62,9 +62,9 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         Console.note(
             """
             Your edits are saved in \(path).
-            If somebody else has changed the vm.cfg, do not use --file: you would overwrite their change. Start over with \
-            `ovm vm edit \(name)`, and copy your edits from the saved file.
-            Otherwise, continue editing: ovm vm edit \(name) --file \(path)
+            To continue editing: ovm vm edit \(name) --file \(path)
+            That command overwrites changes that others have made since you began. To keep their changes, run `ovm vm edit \(name)`, \
+            and copy your edits from the saved file.
 
             """)
     }
