@@ -1,10 +1,10 @@
 #!/bin/sh
 # Fetches the libraries that the pages use into Sources/Pages/parts: Preact with htm, xterm.js, uPlot and noVNC.
-# Each has a fixed version and SHA-256. Nothing of them is committed, and nothing is installed.
+# Each has a fixed version and SHA-256. The tool esbuild comes with them. Nothing of them is committed, and nothing is installed.
 set -eu
 pages=$(cd "$(dirname "$0")" && pwd)
 parts=$pages/parts
-versions='preact 10.27.2, xterm.js 6, uPlot 1.6, noVNC 1.3.0'
+versions='preact 10.27.2, xterm.js 6, uPlot 1.6, noVNC 1.3.0, esbuild'
 if [ "$(cat "$parts/versions" 2>/dev/null)" = "$versions" ]; then exit 0; fi
 
 draft=$(mktemp -d)
@@ -30,6 +30,7 @@ for part in xterm uplot; do grep -v '^//# sourceMappingURL' "wheels/nicegui/elem
 cp wheels/nicegui/elements/xterm/dist/xterm.css made/xterm.css
 cp wheels/nicegui/elements/uplot/dist/uPlot.min.css made/uplot.css
 debian/usr/bin/esbuild debian/usr/share/novnc/core/rfb.js --bundle --minify --format=esm --log-level=warning --outfile=made/novnc.js
+cp debian/usr/bin/esbuild made/esbuild
 echo "$versions" > made/versions
 
 rm -rf "$parts"

@@ -6,12 +6,27 @@ size after compression. After an empty line come the contents, plain and compres
 import gzip
 import hashlib
 import os
+import subprocess
 import sys
 from pathlib import Path
 
 PAGES = Path(__file__).resolve().parent
 PACKED = PAGES / "packed"
-TYPES = {".js", ".css", ".html", ".svg"}
+# The browser asks for these files. Each gets everything that it imports, because 30 requests would delay the first picture.
+ENTRIES = ["base/app.js", "base/feed-worker.js", "style/all.css"]
+# Only the screens that need these large libraries load them.
+LATE = ["parts/novnc.js", "parts/uplot.js", "parts/xterm.js"]
+OTHERS = ["index.html", "icon.svg", "parts/uplot.css", "parts/xterm.css"]
+
+
+def join(entry):
+    """Returns a file together with all that it imports. The names of functions stay, so that error messages are readable."""
+    options = ["--bundle", "--format=esm", "--minify-whitespace", "--charset=utf8", "--log-level=warning"]
+    command = [PAGES / "parts" / "esbuild", entry, *options, *(f"--external:*/{name}" for name in LATE)]
+    done = subprocess.run(command, cwd=PAGES, stdout=subprocess.PIPE)
+    if done.returncode:
+        sys.exit(f"Sources/Pages/{entry} cannot be packed. Fix the error above, then run: make pages")
+    return done.stdout
 
 
 def digest(data):
@@ -19,9 +34,9 @@ def digest(data):
 
 
 def main():
-    if not (PAGES / "parts" / "versions").exists():
+    if not (PAGES / "parts" / "esbuild").exists():
         sys.exit("The libraries of the web UI are missing. Fetch them with Sources/Pages/fetch-parts.sh.")
-    files = {path.relative_to(PAGES).as_posix(): path.read_bytes() for path in sorted(PAGES.rglob("*")) if path.suffix in TYPES}
+    files = {name: join(name) for name in ENTRIES} | {name: (PAGES / name).read_bytes() for name in LATE + OTHERS}
     whole = digest(b"".join(f"{name} {digest(data)}\n".encode() for name, data in files.items()) + Path(__file__).read_bytes())
     header = f'#define OVM_PAGES_DIGEST "{whole}"\n'
     known = PACKED / "digest.h"

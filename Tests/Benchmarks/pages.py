@@ -76,10 +76,17 @@ def other_screens(page, turn):
 
 def moments(page, pool, repeats):
     """The same for the time slider. One pixel of it is about 20 entries."""
+    shown = lambda: has_text(".time-bar[aria-busy=false]", f"Entry {at} of")
     page.evaluate(FOLLOW, "/ui/vms")
     at = pool.ask("GET", "/v1/pool")["answer"]["index"] - 1000
-    shown = lambda: has_text(".time-bar[aria-busy=false]", f"Entry {at} of")
-    yield "first earlier moment", f"({FOLLOW})('/ui/vms?at={at}')", shown()
+    yield "link to a moment", f"({FOLLOW})('/ui/vms?at={at}')", shown()
+    for _ in range(repeats):
+        page.evaluate(FOLLOW, "/ui/history")
+        page.wait_for_selector(".events")
+        with page.expect_response("**/v1/pool/state?*"):
+            yield "time slider, open", clicked(".filters button", "earlier moment"), 'document.querySelector(".time-bar[aria-busy=false]")'
+    at = int(page.input_value(".time-bar input"))
+    page.evaluate(FOLLOW, f"/ui/vms?at={at}")
     for name, distance in (("time slider, back", -20), ("time slider, forward", 20), ("time slider, far", -1000)):
         for _ in range(repeats):
             at = max(10, at + distance)

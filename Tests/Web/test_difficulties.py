@@ -38,20 +38,6 @@ def test_connection_lost(tab, pool):
     screen.check(isProvoked=True)
 
 
-def test_a_screen_whose_files_do_not_arrive(tab):
-    screen = tab()
-    screen.page.route("**/screens/tasks.js", lambda route: route.abort("connectionrefused"))
-    page = screen.open("vms")
-
-    page.get_by_role("link", name="Tasks", exact=True).click()
-    expect(page.get_by_role("heading", name="This screen could not be loaded")).to_be_visible()
-    page.unroute("**/screens/tasks.js")
-    page.reload()
-
-    expect(page.get_by_role("heading", name="Tasks", exact=True)).to_be_visible()
-    screen.check(isProvoked=True)
-
-
 def test_unknown_machine(tab, pool, halted):
     name = "win2003"
     server = next(server for server in pool.servers if name in pool.run("vm", "ls", "--server", server, "-o", "name"))

@@ -1,4 +1,7 @@
 """The time slider, against a real pool."""
+from datetime import datetime, timedelta, timezone
+
+from conftest import eventually
 from playwright.sync_api import expect
 
 
@@ -71,4 +74,47 @@ def test_the_first_moment_has_its_own_events_and_names_no_master(tab):
     expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text("Entry 2 of")
     expect(page.locator(".events .at").first).to_have_text("2")
     expect(page.locator(".pool-picture")).not_to_contain_text("master")
+    screen.check()
+
+
+def test_the_slider_opens_at_the_present_moment_before_the_server_answers(tab, pool):
+    screen = tab()
+    page = screen.open("")
+    page.wait_for_selector(".connection.live")
+    held = []
+    page.route("**/v1/pool/state?*", lambda route: held.append(route))
+
+    page.get_by_role("button", name="Go to an earlier moment").click()
+    expect(page.locator(".time-bar[aria-busy=false]")).to_be_visible()
+    page.get_by_role("link", name="Machines", exact=True).click()
+    page.get_by_placeholder("Name, group or owner").fill("slider")
+    pool.run("vm", "create", "slider-late", "--memory", "64M")
+    created = page.request.get(f"{pool.address}v1/pool").json()["answer"]["index"]
+    eventually(lambda: int(page.get_by_label("Entry of the log").get_attribute("max")) >= created)
+    expect(page.locator(".rows-body .cell-name")).to_have_text([])
+
+    page.unroute("**/v1/pool/state?*")
+    page.get_by_label("Entry of the log").fill(str(created))
+    expect(page.locator(".rows-body .cell-name")).to_have_text(["slider-late"])
+    pool.run("vm", "rm", "slider-late")
+    screen.check()
+
+
+def test_a_time_leads_to_the_moment_of_the_last_event_before_it(tab, pool):
+    screen = tab(timezone_id="Asia/Kolkata")
+    page = screen.open("vms?at=21")
+    events = page.request.get(f"{pool.address}v1/events?limit=1000&since=0").json()["events"]
+    local = lambda event: datetime.fromisoformat(event["time"]).astimezone(timezone(timedelta(hours=5.5))).isoformat()[:19]
+    second = local(events[5])
+    wanted = max(event["index"] for event in events if local(event) <= second)
+
+    page.get_by_role("button", name="Go to a time").click()
+    page.get_by_label("Date and time").fill("2011-06-30T08:00")
+    page.get_by_role("button", name="Show", exact=True).click()
+    expect(page.get_by_role("alert")).to_contain_text("does not go back that far")
+    # The field drops the seconds if they are 0.
+    page.get_by_label("Date and time").fill(second.removesuffix(":00"))
+    page.get_by_role("button", name="Show", exact=True).click()
+
+    expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text(f"Entry {wanted} of")
     screen.check()

@@ -9,6 +9,11 @@ export class Census {
   /** For each server, its machines by id. */
   servers = new Map();
 
+  copy() {
+    const servers = new Map([...this.servers].map(([name, machines]) => [name, new Map(machines)]));
+    return Object.assign(new Census(), { quiet: new Map(this.quiet), attention: new Map(this.attention), servers });
+  }
+
   /** Takes the new document of a machine, and the one before. Either can be missing. */
   replace(id, old, machine) {
     if (old && needsAttention(old)) this.attention.delete(id);

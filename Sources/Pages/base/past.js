@@ -2,9 +2,37 @@
 import { useLayoutEffect, useRef, useState } from "./preact.js";
 import { get } from "./api.js";
 import { now, PoolView } from "./pool.js";
+import { setQuery } from "./route.js";
 
 /** The entry that founds the pool. There is no state before it. */
 export const FOUNDING = 2;
+/** A moment that is at most so many entries old is read as its difference from the live state. For an older one, that saves no time. */
+const NEAR = 8000;
+
+const emptyView = () => Object.assign(new PoolView({ isPast: true }), { connection: "connected" });
+
+/** Returns a copy of the live state that takes no more changes. Without a master the live state may differ from the history. */
+function copyOfNow() {
+  if (now.connection !== "connected" || !now.master) return undefined;
+  const view = Object.assign(emptyView(), { pool: now.pool, index: now.index, time: new Date().toISOString(), isComplete: true });
+  view.copy(now, ["servers", "machines", "rules"]);
+  return view;
+}
+
+/** The view with which the slider opens. */
+let opening;
+
+/** Opens the slider at the present moment, which needs no request. The server prepares its history before the slider moves. */
+export function openSlider() {
+  opening = copyOfNow();
+  setQuery({ at: String(now.index) }, { isReplacing: false });
+}
+
+/** Returns the index of the last event at or before a time. Undefined if the pool has no such event any more. */
+export async function indexAt(time) {
+  const { events } = await get("/events", { consistency: "stale", last: 1, to: new Date(time + 1).toISOString() });
+  return events[0]?.index;
+}
 
 /** Reads all pages of a moment. With `base`, they have only the machines that differ from those of that moment. */
 async function readPages(at, base) {
@@ -26,7 +54,7 @@ async function move(shown, index) {
     if (shown && problem.status === 410) return move(undefined, index);
     throw problem;
   }
-  const view = shown ?? Object.assign(new PoolView({ isPast: true }), { connection: "connected" });
+  const view = shown ?? emptyView();
   view.forget("servers");
   view.forget("rules");
   for (const { servers, machines, rules, goneMachines, pool, time, firstIndex } of pages) {
@@ -47,7 +75,7 @@ export function useMoment(index) {
     for (let read; own.wanted && own.wanted !== read; ) {
       read = own.wanted;
       try {
-        own.view = await move(own.view, read);
+        own.view = await move(own.view ?? (now.index - read <= NEAR ? copyOfNow() : undefined), read);
         if (own.wanted) set({ view: own.view });
       } catch (problem) {
         if (own.wanted === read) set((old) => ({ ...old, problem }));
@@ -59,6 +87,8 @@ export function useMoment(index) {
   };
   useLayoutEffect(() => {
     if (!index) set((old) => (old.view === now && !old.problem ? old : { view: now }));
+    if (opening?.index === index) set({ view: (own.view = opening) });
+    opening = undefined;
     if (!own.isReading) follow();
   }, [index]);
   return index ? state : { view: now };

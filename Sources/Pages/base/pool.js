@@ -7,6 +7,7 @@ import { openStream } from "./stream.js";
 const KINDS = ["machines", "servers", "tasks", "rules", "repositories", "volumes", "templates"];
 /** As soon as everything is there, screens are drawn at most ten times in a second, however fast the pool changes. */
 const SHORTEST_PAUSE = 100;
+const LONGEST_PICTURE = 300;
 const byName = (a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
 
 export class PoolView {
@@ -30,6 +31,15 @@ export class PoolView {
     this[kind].clear();
     delete this.orders[kind];
     if (kind === "machines") this.census = new Census();
+  }
+
+  /** Takes the documents of another view. The order and the census come with them, because they take long to make. */
+  copy(view, kinds) {
+    for (const kind of kinds) {
+      this[kind] = new Map(view[kind]);
+      this.orders[kind] = { ...view.order(kind), changed: new Set() };
+    }
+    this.census = view.census.copy();
   }
 
   /** Takes documents of GET /v1/watch. */
@@ -168,10 +178,16 @@ export function arrival(answer) {
 let areFirst = false;
 
 function takeFirst(page) {
-  if (!page || now.machines.size || now.isComplete) return;
   areFirst = true;
   now.take({ machines: page.machines });
 }
+
+/** The stream begins after the first rows are on the screen, because thousands of documents would delay them. A hidden tab draws nothing. */
+const nextPicture = () =>
+  new Promise((end) => {
+    setTimeout(end, LONGEST_PICTURE);
+    setTimeout(() => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(end))));
+  });
 
 function receive({ state, change }) {
   if (areFirst && (change?.machines || change?.isComplete)) {
@@ -186,8 +202,8 @@ function receive({ state, change }) {
   }
 }
 
-/** The worker starts while the tab still reads its session. */
-const send = openStream(receive, readKnown);
+let stream;
+const send = (message) => (stream ??= openStream(receive, readKnown))(message);
 
 function readKnown() {
   if (now.isComplete) return Object.fromEntries(KINDS.map((kind) => [kind, new Map(now[kind])]));
@@ -197,13 +213,17 @@ function readKnown() {
 let login = 0;
 
 /** Connects this tab with the stream. `isNew`: somebody has just logged in, so the stream must begin again. */
-export function connect(features, isNew) {
+export async function connect(features, isNew) {
   now.clear();
-  send({ command: isNew ? "start" : "join", features });
   login += 1;
   const own = login;
   // The stream reports all problems.
-  if (!isNew) firstMachines.then((page) => own === login && takeFirst(page), () => {});
+  const page = isNew ? undefined : await firstMachines.catch(() => undefined);
+  if (page && own === login) {
+    takeFirst(page);
+    await nextPicture();
+  }
+  if (own === login) send({ command: isNew ? "start" : "join", features });
 }
 
 export function disconnect() {

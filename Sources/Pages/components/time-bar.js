@@ -1,14 +1,54 @@
 // The slider that takes every screen to an earlier moment.
-import { html } from "../base/preact.js";
-import { FOUNDING } from "../base/past.js";
+import { html, useState } from "../base/preact.js";
+import { Problem } from "../base/api.js";
+import { FOUNDING, indexAt, openSlider } from "../base/past.js";
 import { now, useChanges, usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { fullMoment } from "../base/words.js";
 import { Button, IconButton } from "./basics.js";
+import { Field, FormDialog } from "./dialog.js";
 import { Icon } from "./icon.js";
+
+export function SliderButton() {
+  if (usePool().isPast) return null;
+  return html`<${Button} icon="history" disabled=${!now.isComplete} onClick=${openSlider}>Go to an earlier moment<//>`;
+}
+
+/** A time as the field `datetime-local` has it: in the browser's time zone, and without the name of the zone. */
+function localTime(time) {
+  const date = new Date(time);
+  return new Date(date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+}
+
+function TimeDialog({ view, first, onClose }) {
+  const [shown] = useState(localTime(view.time ?? Date.now()));
+  const submit = async (form) => {
+    // The field has whole seconds, and people expect the events of that second too.
+    const index = await indexAt(Date.parse(form.get("time")) + 999);
+    if (!(index >= first)) throw new Problem({ title: "The history does not go back that far", detail: "Choose a later time." });
+    setQuery({ at: String(index) }, { isReplacing: false });
+  };
+  return html`
+    <${FormDialog} title="Go to a time" action="Show" onSubmit=${submit} onClose=${onClose}>
+      <${Field}
+        label="Date and time"
+        help="You will see the pool as it was after the last event before that time."
+        name="time"
+        type="datetime-local"
+        step="1"
+        max="9999-12-30T00:00"
+        min="1970-01-02T00:00"
+        required
+        data-focus
+        value=${shown}
+      />
+    <//>
+  `;
+}
 
 export function TimeBar() {
   const view = usePool();
+  const [isAsking, ask] = useState(false);
   useChanges(now);
   const at = Number(readRoute().query.get("at"));
   if (!at) return null;
@@ -35,9 +75,11 @@ export function TimeBar() {
         onInput=${(event) => move(Number(event.target.value), { isSliding: true })}
       />
       <${IconButton} icon="right" label="One entry later" onClick=${() => move(at + 1)} />
+      <${Button} onClick=${() => ask(true)}>Go to a time<//>
       <${Button} kind="primary" onClick=${() => setQuery({ at: "" })}>
         Back to now
       <//>
     </section>
+    ${isAsking && html`<${TimeDialog} view=${view} first=${first} onClose=${() => ask(false)} />`}
   `;
 }

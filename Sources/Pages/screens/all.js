@@ -1,51 +1,36 @@
-// Which URL shows which screen. The first picture waits only for the files of its own screen. The others are loaded after it.
+// Which URL shows which screen.
+import { HistoryScreen } from "./history.js";
+import { LicencesScreen } from "./licences.js";
+import { MachineScreen } from "./machine.js";
+import { MachinesScreen } from "./machines.js";
+import { NewMachineScreen } from "./new-machine.js";
+import { PeopleScreen } from "./people.js";
+import { PoolScreen } from "./pool.js";
+import { ServerScreen } from "./server.js";
+import { ServersScreen } from "./servers.js";
+import { SettingsScreen } from "./settings.js";
+import { StorageScreen } from "./storage.js";
+import { TasksScreen } from "./tasks.js";
+import { ConsoleScreen, DisplayScreen } from "./windows.js";
 
-/** The file of each screen, by the name that the file exports. */
-const FILES = {
-  PoolScreen: "pool",
-  MachinesScreen: "machines",
-  MachineScreen: "machine",
-  NewMachineScreen: "new-machine",
-  ConsoleScreen: "windows",
-  DisplayScreen: "windows",
-  ServersScreen: "servers",
-  ServerScreen: "server",
-  StorageScreen: "storage",
-  TasksScreen: "tasks",
-  HistoryScreen: "history",
-  PeopleScreen: "people",
-  SettingsScreen: "settings",
-  LicencesScreen: "licences",
-  LoginScreen: "login",
-};
 const LISTS = new Map([
-  ["vms", "MachinesScreen"],
-  ["servers", "ServersScreen"],
-  ["storage", "StorageScreen"],
-  ["tasks", "TasksScreen"],
-  ["history", "HistoryScreen"],
-  ["people", "PeopleScreen"],
-  ["settings", "SettingsScreen"],
-  ["licences", "LicencesScreen"],
+  ["vms", MachinesScreen],
+  ["servers", ServersScreen],
+  ["storage", StorageScreen],
+  ["tasks", TasksScreen],
+  ["history", HistoryScreen],
+  ["people", PeopleScreen],
+  ["settings", SettingsScreen],
+  ["licences", LicencesScreen],
 ]);
 
 export function screenAt([kind, name, window]) {
-  if (!kind) return { screen: "PoolScreen" };
-  if (!name) return { screen: LISTS.get(kind) };
-  if (kind === "servers" && !window) return { screen: "ServerScreen", name };
+  if (!kind) return { Screen: PoolScreen };
+  if (!name) return { Screen: LISTS.get(kind) };
+  if (kind === "servers" && !window) return { Screen: ServerScreen, name };
   if (kind !== "vms") return {};
-  if (name === "new") return { screen: "NewMachineScreen" };
-  if (window === "console") return { screen: "ConsoleScreen", isFullWindow: true, name };
-  if (window === "display") return { screen: "DisplayScreen", isFullWindow: true, name };
-  return { screen: window ? undefined : "MachineScreen", name };
+  if (name === "new") return { Screen: NewMachineScreen };
+  if (window === "console") return { Screen: ConsoleScreen, isFullWindow: true, name };
+  if (window === "display") return { Screen: DisplayScreen, isFullWindow: true, name };
+  return { Screen: window ? undefined : MachineScreen, name };
 }
-
-/** The components of the screens that have arrived. Null for a screen whose files could not be loaded. */
-export const loaded = {};
-
-export async function load(screen) {
-  if (screen) loaded[screen] = await import(`./${FILES[screen]}.js`).then((module) => module[screen], () => null);
-}
-
-/** Loads all screens, so that they open at once, and also when the server no longer answers. */
-export const loadAll = () => Promise.all(Object.keys(FILES).map(load));

@@ -4,9 +4,10 @@ import { get } from "../base/api.js";
 import { now, usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { count } from "../base/words.js";
-import { Button, Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
+import { Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
 import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
+import { SliderButton } from "../components/time-bar.js";
 
 const KINDS = [
   ["", "Everything"],
@@ -43,12 +44,7 @@ function Events({ view }) {
         value=${principal}
         onInput=${(event) => setQuery({ by: event.target.value })}
       />
-      <${Button}
-        icon="history"
-        disabled=${view.isPast}
-        onClick=${() => setQuery({ at: String(Math.max(1, now.index - 1)) }, { isReplacing: false })}>
-        Go to an earlier moment
-      <//>
+      <${SliderButton} />
     </div>
     <${Card}>
       <${EventList} query=${wanted} version=${view.index} limit=${500} />

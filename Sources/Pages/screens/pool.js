@@ -9,6 +9,7 @@ import { EventList } from "../components/events.js";
 import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MemoryBar } from "../components/picture.js";
+import { SliderButton } from "../components/time-bar.js";
 
 /** Everything that somebody should look at, the worst first. */
 function troubles(view) {
@@ -85,6 +86,7 @@ export function PoolScreen() {
           ? `${count(found.length, "thing")} ${found.length === 1 ? "needs" : "need"} attention`
           : "Everything is fine"
       }>
+      <${SliderButton} />
       ${mayAct(session, "user") && !view.isPast && html`
         <a class="button primary" href="/ui/vms/new">
           <${Icon} name="plus" size=${16} />

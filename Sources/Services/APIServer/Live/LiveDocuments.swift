@@ -43,8 +43,10 @@ struct LiveDocuments: Sendable {
         let isNew = isFirst || state.appliedIndex > index || master != self.master
         if isNew { isReviewed = false }
         guard isNew || isReview else { return }
+        // The web UI begins its history with these documents, so a lost server must not wait for the next review.
+        let hasMoved = surroundings?.withoutOwners != LiveSurroundings(withoutOwners: state)
         // Without a master, servers fall silent in this server's own view, and no log entry says so.
-        let isThorough = isFirst || isReview && (!isReviewed || master == nil)
+        let isThorough = isFirst || hasMoved || isReview && (!isReviewed || master == nil)
         let surroundings = isThorough ? LiveSurroundings(state) : self.surroundings
         let isElsewhere = surroundings != self.surroundings
         version += 1
@@ -137,6 +139,12 @@ struct LiveSurroundings: Equatable, Sendable {
         groups = state.groups.mapValues(\.name)
         repositories = Dictionary(uniqueKeysWithValues: state.repositories.map { ($0.id, $0.name) })
         templates = Dictionary(uniqueKeysWithValues: state.templates.map { ($0.id, $0.changedAt) })
+    }
+
+    var withoutOwners: LiveSurroundings {
+        var rest = self
+        rest.owners = [:]
+        return rest
     }
 
     private mutating func add(_ owner: AccountID, _ state: PoolView) {

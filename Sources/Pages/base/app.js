@@ -1,32 +1,17 @@
 // The entry: session, route and the screen.
-import "./base/theme.js";
-import { html, render, useEffect, useErrorBoundary, useLayoutEffect, useState } from "./base/preact.js";
-import { firstScreen, firstSession } from "./base/first.js";
-import { now, PoolContext } from "./base/pool.js";
-import { useMoment } from "./base/past.js";
-import { useRoute } from "./base/route.js";
-import { logOut, readSession, SessionContext } from "./base/session.js";
-import { Empty, Heading, ProblemBox } from "./components/basics.js";
-import { Layout } from "./components/layout.js";
-import { Palette } from "./components/palette.js";
-import { load, loadAll, loaded, screenAt } from "./screens/all.js";
-
-/** The other screens are loaded after this time, so that they do not delay the first picture. */
-const OTHER_SCREENS_DELAY = 500;
-
-/** Shows a screen as soon as its files have arrived. */
-function LoadedScreen({ screen, ...properties }) {
-  const [, draw] = useState();
-  const Screen = loaded[screen];
-  useLayoutEffect(() => {
-    if (Screen === undefined) load(screen).then(() => draw(screen));
-  }, [screen]);
-  if (Screen !== null) return Screen && html`<${Screen} ...${properties} />`;
-  return html`
-    <${Heading} title="This screen could not be loaded" />
-    <${Empty} title="The server did not answer">Load the page again when the connection is back.<//>
-  `;
-}
+import { firstSession } from "./first.js";
+import "./theme.js";
+import { html, render, useEffect, useErrorBoundary, useLayoutEffect, useState } from "./preact.js";
+import { now, PoolContext } from "./pool.js";
+import { useMoment } from "./past.js";
+import { useRoute } from "./route.js";
+import { logOut, readSession, SessionContext } from "./session.js";
+import { Empty, Heading, ProblemBox } from "../components/basics.js";
+import { Layout } from "../components/layout.js";
+import { Palette } from "../components/palette.js";
+import { screenAt } from "../screens/all.js";
+import { LicencesScreen } from "../screens/licences.js";
+import { LoginScreen } from "../screens/login.js";
 
 /** An error in one screen must not empty the whole page. */
 function Guard({ children }) {
@@ -65,11 +50,11 @@ function Screens({ onLogOut }) {
   const [refusal, refuse] = useState(null);
   const { view, problem } = useMoment(Number(route.query.get("at")) || 0);
   useKeys(openPalette);
-  const { screen, isFullWindow, ...rest } = screenAt(route.path);
+  const { Screen, isFullWindow, ...rest } = screenAt(route.path);
   const content = html`
     <${Guard} key=${route.key}>
-      ${screen ? html`
-        <${LoadedScreen} screen=${screen} ...${rest} />
+      ${Screen ? html`
+        <${Screen} ...${rest} />
       ` : html`
         <${Heading} title="Not found" />
         <${Empty} title="There is no such page">Choose a screen, or search with Ctrl K.<//>
@@ -98,10 +83,10 @@ function Door({ session, onLogIn }) {
   if (path[0] === "licences")
     return html`
       <main class="open">
-        <${LoadedScreen} screen="LicencesScreen" />
+        <${LicencesScreen} />
       </main>
     `;
-  return html`<${LoadedScreen} screen="LoginScreen" session=${session} onLogIn=${onLogIn} />`;
+  return html`<${LoginScreen} session=${session} onLogIn=${onLogIn} />`;
 }
 
 function App() {
@@ -144,6 +129,4 @@ function App() {
   `;
 }
 
-await firstScreen;
 render(html`<${App} />`, document.getElementById("app"));
-setTimeout(loadAll, OTHER_SCREENS_DELAY);
