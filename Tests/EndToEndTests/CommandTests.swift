@@ -181,7 +181,7 @@ struct CommandTests {
 
         let unchanged = try edit("vm edit edited", "true")
         let refused = try edit("vm edit edited", "sed -i 's/^memory.*/memory = much/'")
-        let command = try #require(refused.errors.firstMatch(of: #/ovm (vm edit edited --file \S+)/#)?.1, "\(refused.errors)")
+        let command = try #require(refused.errors.firstMatch(of: #/ovm (vm edit edited --file .+)/#)?.1, "\(refused.errors)")
         let continued = try edit(String(command), "sed -i 's/^memory.*/memory = 96/'")
         let text = try output("vm show edited --config")
 
@@ -190,6 +190,23 @@ struct CommandTests {
         #expect(continued.status == 0 && continued.output == "edited has the new configuration.\n", "\(continued.errors)")
         #expect(text.contains("memory = 96\n") && text.contains("uuid = "))
         #expect(try FileManager.default.contentsOfDirectory(atPath: scene.folder).allSatisfy { !$0.hasPrefix("ovm-edit-") })
+    }
+
+    @Test("an edit that is continued does not overwrite what somebody else has changed meanwhile")
+    func editsKeepOtherChanges() throws {
+        try create("contested")
+        func edit(_ line: String, memory: String) throws -> ProgramScene.Outcome {
+            let words = line.split(separator: " ").map(String.init) + ["--pool", SharedPool.file]
+            return try scene.run(words, variables: ["VISUAL": "sed -i 's/^memory.*/memory = \(memory)/'", "TMPDIR": scene.folder])
+        }
+        let refused = try edit("vm edit contested", memory: "much")
+        let command = try #require(refused.errors.firstMatch(of: #/ovm (vm edit contested --file .+)/#)?.1, "\(refused.errors)")
+        _ = try edit("vm edit contested", memory: "80")
+
+        let continued = try edit(String(command), memory: "96")
+
+        #expect(continued.status == 1 && continued.errors.contains("Somebody else changed"), "\(continued.errors)")
+        #expect(try output("vm show contested --config").contains("memory = 80\n"))
     }
 
     @Test("disks and interfaces are changed while the virtual machine runs, CDs while it is off")
@@ -329,6 +346,8 @@ struct CommandTests {
         #expect(diff.contains("added vm late") || diff.contains("added virtual machine late"), "\(diff.suffix(400))")
         let indexes = events.split(separator: "\n").compactMap { $0.split(separator: " ").first.flatMap { Int($0) } }
         #expect(!indexes.isEmpty && indexes == indexes.sorted() && indexes.allSatisfy { $0 > 3 })
+        #expect(try output("pool show --at 0s").contains("late"))
+        #expect(try ovm("pool show --at 2011-06-30T08:00:00Z").errors.contains("does not go back that far"))
         #expect(try ovm("pool diff 9..3").status != 0)
         #expect(try ovm("pool show --at 99999999").status == 1)
     }

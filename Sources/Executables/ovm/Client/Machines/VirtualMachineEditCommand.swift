@@ -11,9 +11,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Save the file and close the editor to apply your \
             changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
 
-            The edit fails if the pool refuses your changes, or if somebody else has changed the vm.cfg in the meantime. The command then \
-            saves your version in a file. To continue editing, pass that file to --file. The file replaces the whole vm.cfg and \
-            overwrites any change by somebody else. To keep their change, start over without --file.
+            If the pool refuses your version, the command saves it in a file and tells you how to continue. The pool also refuses your \
+            version if somebody else has changed the vm.cfg while you were editing.
 
               ovm vm edit web01
               EDITOR=nano ovm vm edit web01 --reason "new network"
@@ -26,18 +25,27 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
         help: ArgumentHelp("Continue a failed edit from the file that was saved.", valueName: "file"),
         completion: .file(extensions: ["cfg"]))
     var file: String?
+    @Option(
+        help: ArgumentHelp(
+            "With --file, the version of the vm.cfg that you began to edit. A failed edit prints this value.", valueName: "version"))
+    var basedOn: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 
+    func validate() throws {
+        if basedOn != nil, file == nil { throw ValidationError("--based-on works only together with --file.") }
+    }
+
     func run() async throws {
-        let (name, file) = (name, file)
+        let (name, file, basedOn) = (name, file, basedOn)
         let editor = TextEditor(environment: ProcessInfo.processInfo.environment)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let machine = try await client.machine(name)
             let former = machine.presentConfiguration ?? ""
             let path = try file ?? TextEditor.newFile(named: machine.name, former)
+            let draft = Draft(machine: name, path: path, version: basedOn ?? machine.configurationVersion)
             guard editor.edit(path) else {
                 Console.complain("The editor `\(editor.command)` failed, so nothing was changed. Set EDITOR to another editor.")
-                if file == nil, try ConfigurationFile.text(path) == former { TextEditor.delete(path) } else { Self.explain(path, name) }
+                if file == nil, try ConfigurationFile.text(path) == former { TextEditor.delete(path) } else { draft.explain() }
                 throw ExitCode(1)
             }
             let text = try ConfigurationFile.text(path)
@@ -45,27 +53,54 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 TextEditor.delete(path)
                 return try console.confirm(machine, "The configuration of \(machine.name) is unchanged.")
             }
-            let change = ChangeMachineRequest(configuration: text, configurationVersion: machine.configurationVersion)
+            let change = ChangeMachineRequest(configuration: text, configurationVersion: draft.version)
             do {
                 let changed = try await client.changeMachine(name, change).machine
                 TextEditor.delete(path)
                 try console.confirm(changed, "\(changed.name) has the new configuration.")
-            } catch let error as ClientError {
-                Self.explain(path, name)
+            } catch ClientError.problem(let problem) {
+                throw await draft.report(problem, client)
+            } catch {
+                draft.explain()
                 throw error
             }
         }
     }
+}
+
+/// The file with the edited text, while the pool has not accepted it.
+private struct Draft {
+    let machine: String
+    let path: String
+    /// The version of the vm.cfg with which the edit began.
+    let version: String?
 
     /// Prints where the text is, and the command that continues with it.
-    private static func explain(_ path: String, _ name: String) {
-        Console.note(
-            """
-            Your edits are saved in \(path).
-            To continue editing: ovm vm edit \(name) --file \(path)
-            That command overwrites changes that others have made since you began. To keep their changes, run `ovm vm edit \(name)`, \
-            and copy your edits from the saved file.
+    func explain() {
+        let basis = version.map { " --based-on \($0)" } ?? ""
+        Console.note("Your edits are saved in \(path).\nTo continue editing: ovm vm edit \(machine) --file \(path)\(basis)\n")
+    }
 
+    /// Prints a refusal and the way to continue. Returns the error that ends the command.
+    func report(_ problem: ProblemDocument, _ client: PoolClient) async -> any Error {
+        guard await isOutdated(client) else {
+            defer { explain() }
+            return ClientSession.exit(with: ClientError.problem(problem))
+        }
+        Console.complain(
+            """
+            Somebody else changed the vm.cfg of \(machine) while you were editing, so your edits were not applied. Your version is saved \
+            in \(path). Run `ovm vm edit \(machine)` again, and copy your edits from that file.
             """)
+        return ExitCode(1)
+    }
+
+    private func isOutdated(_ client: PoolClient) async -> Bool {
+        do {
+            return try await client.machine(machine).configurationVersion != version
+        } catch {
+            // The refusal itself is then the best explanation.
+            return false
+        }
     }
 }

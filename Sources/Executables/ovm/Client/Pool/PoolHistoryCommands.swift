@@ -7,24 +7,57 @@ struct PoolShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Show the whole state of the pool, now or earlier.",
         discussion: """
-            Each change to the pool has a sequence number, its index. To see an earlier state, find its index with `ovm event ls` and pass \
-            it to --at. The pool keeps only recent history. If the index is too old, the error message shows the oldest available index.
+            To see an earlier state, pass a time to --at. You can also pass the number of an event, from the column INDEX of `ovm event \
+            ls`. The pool keeps only its recent history.
 
             The output omits the current master (see `ovm pool master`) and the vm.cfg files (see `ovm vm show NAME --config`).
 
               ovm pool show
-              ovm pool show --at 4711
+              ovm pool show --at 2h
+              ovm pool show --at 2011-06-30T08:00:00Z
               ovm pool show --at 4711 -o json
             """)
 
     @OptionGroup var options: ReadingOptions
-    @Option(help: ArgumentHelp("Show the state at this index (default: now).", valueName: "index"))
-    var at: UInt64?
+    @Option(
+        help: ArgumentHelp("An earlier moment: 2h (two hours ago), 2011-06-30T08:05:09Z, or an index such as 4711.", valueName: "moment"))
+    var at: HistoryPointArgument?
 
     func run() async throws {
         try await ClientSession.read(options) { client, console in
-            let answered = try await client.poolState(at: at)
+            let answered = try await client.poolState(at: try await at?.index(asking: client))
             try console.show(answered) { HistoryText.text(of: answered.document) }
+        }
+    }
+}
+
+/// A moment of the history on the command line. A number without a unit is a log index.
+enum HistoryPointArgument: ExpressibleByArgument, Sendable {
+    case index(UInt64)
+    case time(APITime)
+
+    init?(argument: String) {
+        if let index = UInt64(argument) {
+            self = .index(index)
+        } else {
+            guard let moment = MomentArgument(argument: argument) else { return nil }
+            self = .time(moment.time)
+        }
+    }
+
+    /// A time stands for the last event before it.
+    func index(asking client: PoolClient) async throws(ClientError) -> UInt64 {
+        switch self {
+        case .index(let index): return index
+        case .time(let time):
+            guard let event = try await client.events(last: 1, filter: EventFilterText(to: time)).events.last else {
+                throw .badRequest(
+                    cause: """
+                        The history does not go back that far. Choose a later time. To see the oldest event, run `ovm event ls --since 0 \
+                        --limit 1`.
+                        """)
+            }
+            return event.index
         }
     }
 }
