@@ -49,7 +49,7 @@ struct PoolClientTests {
             }
             let another = await #expect(throws: ClientError.self) { try await client.waitForTask(begun.id) }
 
-            #expect(own?.exitCode == 4 && own?.message.contains("task 7 was started") == true, "\(own?.message ?? "")")
+            #expect(own?.exitCode == 4 && own?.message.contains("Task 7 was started") == true, "\(own?.message ?? "")")
             #expect(another?.exitCode == 3)
         }
     }

@@ -61,7 +61,7 @@ struct ReadingRouteTests {
 
         #expect(answer.status == 503)
         #expect(answer.headers["Retry-After"] == "1")
-        #expect(answer.problem?.detail.contains("no master was found within 5 s.") == true)
+        #expect(answer.problem?.detail.contains("No master was found within 5 s.") == true)
     }
 
     @Test("the pool shows its capacity and its free resources")
@@ -163,7 +163,10 @@ struct ServerRouteTests {
         #expect(listed.servers.allSatisfy { $0.machines == nil })
         #expect(
             event.events.map(\.message) == [
-                "Server beta is in maintenance and accepts no new virtual machines. Virtual machines still on the server: web01, web02."
+                """
+                Server beta is in maintenance and accepts no new virtual machines. These virtual machines are still on the server: web01, \
+                web02.
+                """
             ])
     }
 

@@ -26,7 +26,7 @@ struct BoundTests {
 
         guard case .refused(let refusal) = outcome else { return #expect(Bool(false), "\(outcome)") }
         #expect(refusal.type == .invalidValue)
-        #expect(refusal.message.contains("limit \(PoolLimits.entryBytes)"))
+        #expect(refusal.message.contains("the limit is 512 KiB. Shorten the configuration."))
         #expect(scene.disk.entries.count == before)
     }
 

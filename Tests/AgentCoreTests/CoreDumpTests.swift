@@ -51,7 +51,7 @@ struct CoreDumpTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .error && found.placement == nil)
-        #expect(found.cause == "The guest crashed. The guest's memory could not be dumped: The disk is full.")
+        #expect(found.cause == "The guest crashed. The guest's memory could not be dumped. The disk is full.")
         let events = scene.core.state.events.events
         #expect(events.contains { $0.kind == "vm-core-dump-failed" && $0.text.contains("The disk is full.") })
         #expect(scene.takeOperations().isEmpty)

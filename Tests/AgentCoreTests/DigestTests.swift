@@ -68,7 +68,7 @@ struct DigestTests {
         #expect(early == [])
         #expect(right.core.comparedDigests == 1 && right.halts == [])
         #expect(wrong.halts.count == 1)
-        #expect(wrong.halts.first?.contains("server 1") == true && wrong.halts.first?.contains("server 2") == true)
+        #expect(wrong.halts.first?.contains("this server") == true && wrong.halts.first?.contains("server 2") == true)
     }
 
     @Test("a voter sends its digest to all peers, and a learner sends none")

@@ -28,7 +28,7 @@ struct RequestTests {
         guard case .refused(let refusal) = try scene.submit(.startMachine(VirtualMachineID(9))) else { return #expect(Bool(false)) }
 
         #expect(refusal.type == .machineNotFound)
-        #expect(refusal.message.contains("List the virtual machines"))
+        #expect(refusal.message.contains("lists the virtual machines"))
     }
 
     @Test("a waiting write that the pool has as answered gets an unknown outcome, and the next write is carried out")

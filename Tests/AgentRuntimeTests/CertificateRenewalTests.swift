@@ -44,7 +44,7 @@ struct CertificateRenewalTests {
         #expect(after != before && after.notAfter == RenewalScene.founded.advanced(by: day * (244 + 365)))
         #expect(scene.credential.certificate == after)
         #expect(try Certificate(file: scene.file) == after)
-        #expect(scene.log.lines.count == 1 && scene.log.lines[0].hasPrefix("info: the certificate of this server was renewed: valid until"))
+        #expect(scene.log.lines.count == 1 && scene.log.lines[0].hasPrefix("info: The certificate of this server was renewed until"))
     }
 
     @Test("an expired certificate is renewed too")
@@ -82,7 +82,7 @@ struct CertificateRenewalTests {
 
         #expect(warnings.count == 3)
         for line in warnings {
-            #expect(line.hasPrefix("warning: the certificate of this server, valid until \(before.notAfter), could not be renewed. "))
+            #expect(line.hasPrefix("warning: The certificate of this server, valid until \(before.notAfter), could not be renewed. "))
             #expect(line.contains("server.pem") && line.contains("Fix the cause, then try again."))
         }
         #expect(scene.credential.certificate != before)

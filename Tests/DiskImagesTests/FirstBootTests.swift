@@ -5,7 +5,7 @@ import Testing
 
 @testable import DiskImages
 
-@Suite("CD images for the first boot")
+@Suite("ISO files for the first boot")
 struct FirstBootTests {
     private static let instance = "6f2c0a4e-0000-4000-8000-000000000001"
 
@@ -97,7 +97,7 @@ struct FirstBootTests {
         #expect(error?.message.hasPrefix(message) == true, "\(error?.message ?? "")")
     }
 
-    @Test("the CD image has the label cidata, and the files under the names that cloud-init expects")
+    @Test("the ISO file has the label cidata, and the files under the names that cloud-init expects")
     func makesImage() async throws {
         let workshop = try Workshop()
         let settings = FirstBoot(hostName: "web02", address: "2001:db8::7/64", gateway: "2001:db8::1")

@@ -109,9 +109,9 @@ struct FormatTests {
             ([0x1F, 0x8B, 8], "is compressed with gzip. Decompress it with `gunzip"),
             ([0xFD] + Array("7zXZ".utf8), "is compressed with xz. Decompress it with `unxz"),
             (Array("PK".utf8) + [3, 4], "is a ZIP file. Unpack it with `unzip"),
-            ([UInt8](repeating: 0, count: 0x8001) + Array("CD001".utf8), "is a CD image. Upload it with `ovm iso upload`"),
+            ([UInt8](repeating: 0, count: 0x8001) + Array("CD001".utf8), "is an ISO file. Upload it with `ovm iso upload`"),
             ([UInt8](repeating: 0, count: 0x40) + [0x7F, 0x10, 0xDA, 0xBE], "is a disk image of VirtualBox (VDI). Convert it"),
-            (Array("<!DOCTYPE html>".utf8), "is not a disk image: its size is not a multiple of 512 bytes. Upload"),
+            (Array("<!DOCTYPE html>".utf8), "is not a disk image. Its size is not a multiple of 512 bytes. Upload"),
             ([], "is not a disk image"),
         ] as [([UInt8], String)])
     func advises(bytes: [UInt8], message: String) async {

@@ -40,7 +40,7 @@ struct PackageTests {
 
         #expect(
             changed?.hasPrefix("shop-disk2.vmdk does not match its checksum in the manifest.") == true, "\(changed ?? "")")
-        #expect(short?.hasPrefix("The package lacks the file shop-disk1.vmdk.") == true, "\(short ?? "")")
+        #expect(short?.hasPrefix("The OVA file does not contain shop-disk1.vmdk.") == true, "\(short ?? "")")
     }
 
     @Test("long names are read as GNU tar and pax write them", arguments: ["gnu", "pax", "ustar"])

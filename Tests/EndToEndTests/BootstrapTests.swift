@@ -68,7 +68,7 @@ struct BootstrapTests {
         #expect(outcome.status == 1 && outcome.output.isEmpty)
         #expect(
             outcome.errors == """
-                ovm: Xen is not running on this server: /dev/xen/privcmd and /proc/xen/privcmd do not exist. Boot this server with Xen \
+                ovm: Xen is not running on this server. The kernel has no /dev/xen/privcmd or /proc/xen/privcmd. Boot this server with Xen \
                 and run ovm in Domain-0, as root. For a test server without real virtual machines, use --hypervisor simulated.
 
                 """)

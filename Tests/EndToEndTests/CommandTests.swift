@@ -57,7 +57,7 @@ struct CommandTests {
         #expect(again.status == 1 && again.errors.contains("already exists"))
         #expect(try FileManager.default.attributesOfItem(atPath: file)[.posixPermissions] as? Int == 0o600)
         #expect(try anna("vm", "ls").status == 0)
-        #expect(try anna("account", "create", "bert", "--role", "viewer").errors.contains("may not do this"))
+        #expect(try anna("account", "create", "bert", "--role", "viewer").errors.contains("administrator"))
 
         let old = "\(scene.folder)/out-old.json"
         try FileManager.default.copyItem(atPath: file, toPath: old)
@@ -153,7 +153,7 @@ struct CommandTests {
 
         #expect(created.contains(#/automatic start +off/#), "\(created)")
         #expect(changed == "again: automatic start on, order 0, next order 30s later\n")
-        #expect(order.status == 1 && order.errors.contains("Choose 0 to 9."), "\(order.errors)")
+        #expect(order.status == 1 && order.errors.contains("must be from 0 to 9,"), "\(order.errors)")
         #expect(word.status == 2 && nothing.status == 2 && nothing.errors.contains("ovm vm set --help"), "\(nothing.errors)")
     }
 
@@ -272,9 +272,9 @@ struct CommandTests {
 
         #expect(shown.contains("one") && shown.contains("two"), "\(shown)")
         #expect(kindless.status == 2, "\(kindless.errors)")
-        #expect(changed == "Rule apart is changed.\n")
+        #expect(changed == "Rule \"apart\" is changed.\n")
         #expect(left == "three: removed from apart\n" && machine == "one: memory 96 MiB, removed from apart\n", "\(left)\(machine)")
-        #expect(unknown.isOneSentenceOfEach && unknown.errors.contains("Did you mean apart?"), "\(unknown.errors)")
+        #expect(unknown.isOneSentenceOfEach && unknown.errors.contains("Did you mean \"apart\"?"), "\(unknown.errors)")
         #expect(unknown.errors.contains("`ovm rule add aprat --anti-affinity --vm one,OTHER`"), "\(unknown.errors)")
         #expect(unchanged.status == 2, "\(unchanged.errors)")
         #expect(whole.contains("RULE") && whole.contains("apart") && whole.contains("tag role=web"), "\(whole)")
@@ -302,7 +302,7 @@ struct CommandTests {
         #expect(changed.contains("overcommitRatio: 6\n") && changed.contains("voterReplacementSeconds: 600\n"), "\(changed)")
         #expect(late.isOneSentenceOfEach && late.errors.contains("Check the current state"), "\(late.errors)")
         #expect(again.contains("voter replacement  after 90s without contact"), "\(again)")
-        #expect(impossible.isOneSentenceOfEach && impossible.errors.contains("Choose 1, 3, 5 or 7."), "\(impossible.errors)")
+        #expect(impossible.isOneSentenceOfEach && impossible.errors.contains("must be 1, 3, 5 or 7,"), "\(impossible.errors)")
         #expect(nothing.status == 2 && nothing.errors.contains("--voter-replacement"), "\(nothing.errors)")
         #expect(corrected.status == 0 && corrected.errors.hasPrefix("The pool's time is 20"), "\(corrected.errors)")
         #expect(try output("event ls --kind setting-changed").contains("rack7"))

@@ -22,7 +22,7 @@ struct CompletionTests {
         #expect(machines.output.split(separator: "\n") == ["web01"])
         #expect(servers.output.split(separator: "\n") == ["alpha"])
         #expect(names.output == "web01\n")
-        #expect(slip.errors == "ovm: There is no virtual machine \"wbe01\". Did you mean web01? For a list, use `ovm vm ls`.\n")
+        #expect(slip.errors == "ovm: There is no virtual machine \"wbe01\". Did you mean \"web01\"? For a list, use `ovm vm ls`.\n")
         for outcome in [gone, nowhere] {
             #expect(outcome.output.allSatisfy(\.isNewline) && outcome.errors.isEmpty, "\(outcome)")
         }

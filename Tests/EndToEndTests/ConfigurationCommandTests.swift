@@ -55,7 +55,7 @@ struct ConfigurationCommandTests {
         let outcome = try scene.run("vm", "config", "convert", file)
 
         #expect(outcome.status == 1 && outcome.output.isEmpty)
-        #expect(outcome.errors.hasPrefix("\(file):2:14: Found the operator \"*\". Write a string in quotes"))
+        #expect(outcome.errors.hasPrefix("\(file):2:14: A vm.cfg cannot contain code, such as the operator \"*\". Write a string"))
     }
 
     @Test("check shows each file with unsupported settings, and continues after an error; JSON has one document per file")
@@ -95,6 +95,6 @@ struct ConfigurationCommandTests {
         let outcome = try scene.run("vm", "config", "convert", file)
 
         #expect(outcome.status == 1 && outcome.output.isEmpty)
-        #expect(outcome.errors.hasPrefix("\(file):1:1: Found a text of more than 1048576 bytes."))
+        #expect(outcome.errors.hasPrefix("\(file):1:1: The file is larger than 1 MiB."))
     }
 }

@@ -40,7 +40,7 @@ struct DeclareDeadTests {
         try pool.scene.eventually("charlie to report why it waits") { try ovm("pool", "status").output.contains("Reboot server charlie") }
 
         #expect(alive.status == 1 && alive.errors.contains("shut the server down"), "\(alive)")
-        #expect(unconfirmed.status == 1 && unconfirmed.errors.contains("No sign of life from server charlie since"), "\(unconfirmed)")
+        #expect(unconfirmed.status == 1 && unconfirmed.errors.contains("Server charlie has been silent since"), "\(unconfirmed)")
         #expect(unconfirmed.errors.contains("free") && unconfirmed.errors.hasSuffix("confirm with --yes charlie.\n"), "\(unconfirmed)")
         #expect(other.status == 2, "\(other)")
         #expect(declared.status == 0 && declared.output.hasPrefix("charlie is declared dead."), "\(declared)")

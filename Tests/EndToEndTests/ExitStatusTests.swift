@@ -43,7 +43,7 @@ struct ExitStatusTests {
         try await port.close()
 
         #expect(write.status == 4, "\(write.status) \(write.errors)")
-        #expect(saysUnknown(write) && write.errors.contains("task 7 was started"), "\(write.errors)")
+        #expect(saysUnknown(write) && write.errors.contains("Task 7 was started"), "\(write.errors)")
     }
 
     private static let task =

@@ -50,7 +50,7 @@ struct ListeningTests {
         taken = nil
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
-        #expect(outcome.errors.contains("Cannot listen on \(address): the port is already in use"), "\(outcome.errors)")
+        #expect(outcome.errors.contains("cannot listen on \(address), because the port is already in use"), "\(outcome.errors)")
         #expect(outcome.errors.contains("change `\(setting)` in agent.json"), "\(outcome.errors)")
         try scene.begin(agentIn: directory)
         try scene.eventually("the pool to answer") { try scene.run("pool", "master", "--pool", "\(directory)/pool.json").status == 0 }

@@ -36,7 +36,7 @@ struct PoolRecoveryTests {
             #expect(outcome.errors.hasSuffix("confirm with --yes demo.\n"), "\(outcome)")
         }
         #expect(try ovm("vm ls -o name").output == machines)
-        #expect(try ovm("event ls --kind pool-recovered").output.contains("left out: bravo, charlie"))
+        #expect(try ovm("event ls --kind pool-recovered").output.contains("no longer in the pool: bravo, charlie"))
         #expect(former.status == 1 && former.errors.contains("The pool was recovered without this server"), "\(former)")
         for name in ["bravo", "charlie"] {
             #expect(try ovm("server show \(name)").output.contains("unreachable"))

@@ -36,7 +36,7 @@ struct StorageCommandTests {
         #expect(try !output("disk ls -o name").contains("shop"))
     }
 
-    @Test("a CD image is uploaded once; the same file again is fine, another one is refused with a remedy that works")
+    @Test("an ISO file is uploaded once; the same file again is fine, another one is refused with a remedy that works")
     func uploads() throws {
         let file = "\(scene.folder)/out-debian.iso"
         try Data(repeating: 7, count: 3_000_000).write(to: URL(filePath: file))
@@ -54,12 +54,12 @@ struct StorageCommandTests {
         _ = try output("vm cd insert installed debian")
         _ = try output("vm delete installed --disks")
 
-        #expect(first == "debian is ready.\n" && again == first, "\(first)\(again)")
+        #expect(first == "ISO file \"debian\" is ready.\n" && again == first, "\(first)\(again)")
         #expect(other.status == 1 && other.errors.contains("`ovm iso rm debian`"), "\(other.errors)")
         #expect(shown.contains("/iso/debian.iso, a CD drive"), "\(shown)")
         #expect(disk.isOneSentenceOfEach && disk.errors.contains("`ovm disk import \(file)`"), "\(disk.errors)")
         #expect(unknown.status == 1 && unknown.errors.contains("`ovm iso ls`"), "\(unknown.errors)")
-        #expect(try output("iso rm debian") == "debian is deleted.\n")
+        #expect(try output("iso rm debian") == "ISO file \"debian\" is deleted.\n")
     }
 
     @Test("a disk is created, attached by its name while the virtual machine runs, enlarged and copied")
@@ -78,10 +78,11 @@ struct StorageCommandTests {
         _ = try output("vm disk attach worker data,raw,xvda,w")
         let unused = try output("disk ls --unused -o name")
 
-        #expect(created == "data is ready: 1 GiB in repository main.\n")
+        #expect(created == "Disk \"data\" is ready (1 GiB in repository \"main\").\n")
         #expect(attached.contains(#/xvda .*\/disks\/data.img/#) && attached.contains(#/tags +team=web/#), "\(attached)")
         #expect(detached.errors.contains("`ovm vm disk attach worker 'data,raw,xvda,w'`"), "\(detached.errors)")
-        #expect(resized == "data is ready: 2 GiB in repository main.\n" && cloned.hasPrefix("data2 is ready: 2 GiB"), "\(resized)\(cloned)")
+        #expect(resized == "Disk \"data\" is ready (2 GiB in repository \"main\").\n")
+        #expect(cloned.hasPrefix("Disk \"data2\" is ready (2 GiB"), "\(cloned)")
         #expect(shrunk.isOneSentenceOfEach && used.isOneSentenceOfEach, "\(shrunk.errors)\(used.errors)")
         #expect(unused.contains("data2\n") && !unused.contains("data\n"), "\(unused)")
     }
@@ -91,7 +92,7 @@ struct StorageCommandTests {
         let key = "\(scene.folder)/out-key.pub"
         let text = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f anna\n"
         try text.write(toFile: key, atomically: true, encoding: .utf8)
-        // The settings for the first boot are a small CD image.
+        // The settings for the first boot are a small ISO file.
         let boot = scene.tool("xorriso") == nil ? "" : " --ssh-key \(key) --ip 10.0.0.7/24"
         _ = try output("vm create master --memory 64M --disk 1G")
 
@@ -100,7 +101,7 @@ struct StorageCommandTests {
         let disks = try output("disk ls --vm copy --no-headers")
         _ = try output("template rm base")
 
-        #expect(template.hasPrefix("Template base is ready."))
+        #expect(template.hasPrefix("Template \"base\" is ready."))
         #expect(created == "copy is created.\n")
         #expect(disks.contains(#/copy-disk1 +2 GiB/#), "\(disks)")
         #expect(try !output("template ls -o name").contains("base"))
@@ -145,7 +146,7 @@ struct StorageCommandTests {
         }
 
         #expect(trial.contains(#/running_pool\/12_erp +vm +erp +new/#) && !before.split(separator: "\n").contains("erp"), "\(trial)")
-        #expect(trial.contains("running_pool/13_out cannot be adopted: it is a link"), "\(trial)")
+        #expect(trial.contains("running_pool/13_out cannot be adopted. It is a link"), "\(trial)")
         #expect(adopted.contains("4 adopted, 0 in the pool already, 1 left out."), "\(adopted)")
         #expect(again.contains("0 adopted, 4 in the pool already, 1 left out."), "\(again)")
         #expect(started.status == 0, "\(started.errors)")

@@ -36,10 +36,10 @@ struct SignOnSettingsTests {
             ("[]", "not a JSON object"), (#"{"clientID": "ovm"}"#, "`issuer` is missing"),
             (#"{"issuer": "https://a.org"}"#, "`clientID` is missing"),
             (#"{"issuer": "http://a.org", "clientID": "ovm"}"#, "`issuer` is not an HTTPS address"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "unknown key `cleintSecret`"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "roles": {"it": "root"}}"#, "root is not a role"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "groups": {"it": "a b"}}"#, "a b is not a valid name"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "createsAccounts": "yes"}"#, "createsAccounts has the wrong type"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "`cleintSecret` is unknown"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "roles": {"it": "root"}}"#, "\"root\" is not a role"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "groups": {"it": "a b"}}"#, "\"a b\" is not a valid name"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "createsAccounts": "yes"}"#, "`createsAccounts` has the wrong type"),
         ])
     func namesErrors(text: String, expected: String) {
         #expect(fault(text)?.contains(expected) == true, "\(fault(text) ?? "valid")")

@@ -15,7 +15,7 @@ import WireFormat
         agent.network.setPeers([try third.description(as: 2), try unreachablePeer(3)])
 
         try await eventually("nothing logged") {
-            agent.log.text.contains("no connection to server 2: server 3 answered, but server 2 was expected")
+            agent.log.text.contains("no connection to server server2. Server 3 answered, but server 2 was expected")
         }
         #expect(third.ends.allSatisfy { $0.frames == [] })
         #expect(agent.events.events == [])
@@ -69,7 +69,7 @@ import WireFormat
         agent.network.setPeers([try second.description(as: 2)])
 
         try await eventually("no further attempts: \(agent.log.text)") {
-            second.ends.count >= 4 && agent.log.text.contains("the other side did not complete the handshake in time")
+            second.ends.count >= 4 && agent.log.text.contains("The other side did not complete the handshake in time")
         }
         #expect(agent.events.events == [])
         await agent.network.close()

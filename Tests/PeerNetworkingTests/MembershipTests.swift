@@ -150,7 +150,7 @@ import WireFormat
         try end.send(wrong.frame(in: scene.pool.id))
 
         try await eventually("not refused") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("the other side sent an unexpected message, or data that"))
+        #expect(scene.agent.log.endings[0].contains("The other side sent an unexpected message, or data that"))
         #expect(end.frames == [] && scene.agent.events.events == [])
         try await scene.provesAgentServes()
         await scene.close()
@@ -164,7 +164,7 @@ import WireFormat
         try end.send(.hello(PeerHello(pool: scene.pool.id, server: ServerID(2), channel: .urgent, wireVersion: 0)))
 
         try await eventually("not refused") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("version 0") && scene.agent.log.endings[0].contains("update the other agent"))
+        #expect(scene.agent.log.endings[0].contains("version 0") && scene.agent.log.endings[0].contains("Update the other agent"))
         try await scene.provesAgentServes()
         await scene.close()
     }

@@ -133,7 +133,7 @@ import WireFormat
         first.network.setPeers([try peer(2, at: "127.0.0.1:\(port)")])
 
         try await eventually("no attempts: \(first.log.text)") { await first.network.lastNumber > 40 }
-        #expect(first.log.lines.count == 2 && first.log.text.contains("it did not answer in time"), "\(first.log.text)")
+        #expect(first.log.lines.count == 2 && first.log.text.contains("The server did not answer in time"), "\(first.log.text)")
         #expect(await first.connectionCount <= 2)
         dead = nil
         // The second agent does not know the address of server 1, so only server 1 can connect.
@@ -152,7 +152,7 @@ import WireFormat
         second.network.setPeers([try unreachablePeer(1)])
         let first = try await TestAgent.start(1, of: pool)
         first.network.setPeers([try unreachablePeer(2)])
-        try await eventually("nothing logged") { first.log.text.contains("its address nowhere is not HOST:PORT") }
+        try await eventually("nothing logged") { first.log.text.contains("Its address nowhere is not HOST:PORT") }
 
         try first.knows([second])
 

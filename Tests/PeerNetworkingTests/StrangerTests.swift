@@ -26,7 +26,7 @@ import WireFormat
         let stranger = try await FrameChannel.connect(to: scene.agent, nil)
 
         try await eventually("not disconnected") { stranger.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("the other side did not complete the handshake in time"))
+        #expect(scene.agent.log.endings[0].contains("The other side did not complete the handshake in time"))
         await scene.close()
     }
 
@@ -40,7 +40,7 @@ import WireFormat
         end.send(length: 40, [1, 2, 3])
 
         try await eventually("not disconnected") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("the other side did not complete the handshake in time"))
+        #expect(scene.agent.log.endings[0].contains("The other side did not complete the handshake in time"))
         await scene.close()
     }
 
@@ -69,7 +69,7 @@ import WireFormat
         end.send(length: length, [])
 
         try await eventually("not refused") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("too long: \(length) bytes, limit 65536"))
+        #expect(scene.agent.log.endings[0].contains("\(length) bytes, but the limit is 65536"))
         try await scene.provesAgentServes()
         await scene.close()
     }
@@ -82,7 +82,7 @@ import WireFormat
         try scene.end(.bulk).send(length: length, [])
 
         try await eventually("not refused") { scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("too long: \(length) bytes, limit 1048576"))
+        #expect(scene.agent.log.endings[0].contains("\(length) bytes, but the limit is 1048576"))
         try await scene.provesAgentServes()
         await scene.close()
     }
@@ -113,7 +113,7 @@ import WireFormat
         #expect(strangers.prefix(6).allSatisfy { $0.isClosed })
         #expect(await scene.agent.acceptedConnections == 4)
         #expect(scene.agent.log.endings.count == 6)
-        #expect(scene.agent.log.endings.allSatisfy { $0.contains("too many handshakes were unfinished") })
+        #expect(scene.agent.log.endings.allSatisfy { $0.contains("Too many handshakes were unfinished") })
         try await scene.provesAgentServes()
         for stranger in strangers { await stranger.close() }
         await scene.close()

@@ -45,8 +45,8 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(3))
         #expect(
             Self.refusals(decision) == [
-                "alpha": "kept-apart: hosts web01, which must stay apart from this virtual machine (rule spread)",
-                "beta": "kept-apart: hosts web02 and 2 more, which must stay apart from this virtual machine (rule spread)",
+                "alpha": "kept-apart: hosts web01, which must stay apart from this virtual machine (rule \"spread\")",
+                "beta": "kept-apart: hosts web02 and 2 more, which must stay apart from this virtual machine (rule \"spread\")",
             ])
     }
 
@@ -57,8 +57,8 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(2))
         #expect(
             Self.refusals(decision) == [
-                "alpha": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule pair)",
-                "gamma": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule pair)",
+                "alpha": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule \"pair\")",
+                "gamma": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule \"pair\")",
             ])
     }
 
@@ -105,8 +105,8 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.concession) == [
-                "breaks the soft rule pair, because it does not host db01 (on gamma)",
-                "breaks the soft rule spread, because it hosts web01",
+                "breaks the soft rule \"pair\", because it does not host db01 (on gamma)",
+                "breaks the soft rule \"spread\", because it hosts web01",
             ])
     }
 

@@ -42,7 +42,7 @@ final class AgentUnitTests {
 
         let error = #expect(throws: SetupError.self) { try unit.start() }
 
-        #expect(error?.message.contains("was not started: systemctl ended with status 5. Look at `journalctl") == true)
+        #expect(error?.message.contains("was not started, because systemctl ended with status 5. Look at `journalctl") == true)
         #expect(error?.exitCode == 1)
     }
 

@@ -209,8 +209,8 @@ struct AutostartTests {
 
         #expect(
             obstacle == """
-                No server is large enough: the machine needs 7000 MiB of memory, but the largest server has 2000 MiB. Make the virtual \
-                machine smaller: `ovm vm set large --memory 2000M`.
+                The virtual machine needs 7000 MiB of memory, but the largest server has only 2000 MiB. Make the virtual machine smaller: \
+                `ovm vm set large --memory 2000M`.
                 """)
     }
 
@@ -255,7 +255,7 @@ struct AutostartTests {
         #expect(change(AutostartChange(order: 0)) == .done(.none))
 
         #expect(machine.autostart.isOn && machine.autostart.order == 0 && machine.autostart.delay == .seconds(30))
-        #expect(event == "Virtual machine web was changed: automatic start on (start order 0, start delay 30 s).")
+        #expect(event == "Virtual machine web was changed. Its automatic start is now on, with start order 0 and a start delay of 30 s.")
         #expect(scene.state.machines[id] == machine)
     }
 

@@ -65,7 +65,7 @@ struct FoundingTests {
         #expect(outcome == .done(.none))
         #expect(scene.state.activeServers.map(\.isReachable) == [true, false, false])
         #expect(scene.state.machines[machine]?.placement?.server == PoolScene.two)
-        #expect(event?.text.contains("from the data of server alpha. Servers left out: beta, gamma.") == true)
+        #expect(event?.text.contains("from the data of server alpha. These servers are no longer in the pool: beta, gamma.") == true)
         #expect(event?.reason == "fire")
         #expect(scene.apply(.declareDead(server: PoolScene.two, session: SessionNumber(1))) == .done(.none))
         #expect(scene.state.inconsistency == nil)

@@ -81,7 +81,7 @@ struct MachineVolumeTests {
         #expect(cause.contains("Task \(task) ended before"))
         let start = pool.scene.apply(.startMachine(machine.id))
         expectRefused(start, .noServerFits)
-        #expect(Self.message(start).contains("cannot open the disk b, which could not be created"))
+        #expect(Self.message(start).contains("cannot open the disk \"b\", which could not be created"))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -97,7 +97,7 @@ struct MachineVolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(early, .noServerFits)
-        #expect(Self.message(early).contains("alpha cannot open the disk web, which is not complete yet (likewise beta)"))
+        #expect(Self.message(early).contains("alpha cannot open the disk \"web\", which is not complete yet (likewise beta)"))
         #expect(Self.message(early).hasSuffix("ovm task watch \(task)."))
         try pool.scene.start(machine.id)
     }
@@ -115,7 +115,7 @@ struct MachineVolumeTests {
         pool.scene.report(Self.task(of: machine), .done(StorageFindings(size: Mebibytes(1_000))))
 
         #expect(machine.waitsForStart && pool.scene.state.awaitedStarts == [AwaitedStart.orderOfNew: [machine.id]])
-        #expect(outlook == .impossible && obstacle?.contains("starts when its disk web is complete") == true)
+        #expect(outlook == .impossible && obstacle?.contains("starts when its disk \"web\" is complete") == true)
         expectRefused(early, .noServerFits)
         #expect(pool.scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))
         _ = try pool.scene.task(pool.scene.apply(start, by: .master(PoolScene.one)))
@@ -143,8 +143,8 @@ struct MachineVolumeTests {
         expectRefused(refused, .noServerFits)
         #expect(
             Self.message(refused) == """
-                No server is large enough: the machine needs 9000 MiB of memory, but the largest server has 8000 MiB. Create virtual \
-                machine now with `--memory 8000M` or less, or without `--start`.
+                The virtual machine needs 9000 MiB of memory, but the largest server has only 8000 MiB. Create virtual machine now with \
+                `--memory 8000M` or less, or without `--start`.
                 """)
         let smaller = "Make the virtual machine smaller: `ovm vm set later --memory 8000M`."
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")
@@ -163,7 +163,7 @@ struct MachineVolumeTests {
         let migration = pool.scene.apply(.migrateMachine(machine.id, MigrationWish()))
 
         let refusals = verdicts.map { if case .refused(let refusal) = $0.finding { refusal.message } else { "" } }
-        #expect(refusals == ["", "", "does not see the repository main, which contains /repo/disks/data.img"])
+        #expect(refusals == ["", "", "does not see the repository \"main\", which contains /repo/disks/data.img"])
         _ = try pool.scene.task(migration)
         #expect(pool.scene.state.settings.sharedPaths.isEmpty)
         let target = pool.scene.state.machines[machine.id]?.migration?.target
@@ -226,7 +226,7 @@ struct MachineVolumeTests {
 
     // MARK: Deletion and owners
 
-    @Test("a machine is deleted with its own disks; CD images and disks of other machines stay")
+    @Test("a machine is deleted with its own disks; ISO files and disks of other machines stay")
     func deletesWithDisks() throws {
         var pool = try StorageScene()
         for name in ["own", "shared"] { try pool.makeVolume(name) }

@@ -116,7 +116,7 @@ struct OperationTableTests {
                 guard case .refused(let refusal) = outcome else { continue }
                 let words = try #require(Self.participles[operation])
                 let verb = row.status == .error ? "has the status" : "is"
-                #expect(refusal.message.contains("cannot be \(words): it \(verb) \(row.status.rawValue)"), "\(refusal.message)")
+                #expect(refusal.message.contains("cannot be \(words), because it \(verb) \(row.status.rawValue)"), "\(refusal.message)")
                 #expect(attempt.state.machines[id] == scene.state.machines[id])
             }
             #expect(attempt.state.inconsistency == nil)

@@ -236,8 +236,8 @@ struct OperationTests {
         expectRefused(pool.scene.apply(.deleteMachine(pool.id)), .machineStateForbids)
         expectRefused(pool.scene.apply(.stopMachine(pool.id, force: false, patience: .zero)), .invalidValue)
 
-        #expect(unpause.message.contains("cannot be unpaused: it is Running on server"))
-        #expect(reboot.message.contains("cannot be rebooted: it is Paused"))
+        #expect(unpause.message.contains("cannot be unpaused, because it is Running on server"))
+        #expect(reboot.message.contains("cannot be rebooted, because it is Paused"))
         #expect(reboot.message.hasSuffix("The machine can be unpaused: `ovm vm unpause web`."))
         #expect(start.message.hasSuffix("The machine can be unpaused: `ovm vm unpause web`."))
     }

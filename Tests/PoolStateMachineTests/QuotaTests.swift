@@ -18,7 +18,7 @@ struct QuotaTests {
 
         expectRefused(refused, .quotaExceeded)
         guard case .refused(let refusal) = refused else { return }
-        #expect(refusal.message.contains("Group shop has a quota of 1500 MiB of memory. Its running virtual machines use 1000 MiB,"))
+        #expect(refusal.message.contains("Group \"shop\" has a quota of 1500 MiB of memory. Its running virtual machines use 1000 MiB,"))
         #expect(refusal.message.contains("`ovm group set shop --memory 2000M`"))
         try pool.scene.start(second)
     }

@@ -33,7 +33,7 @@ struct RepositoryTests {
         pool.scene.report(broken, .failed(cause: "The folder does not exist. Create it first."))
 
         #expect(pool.scene.state.repositories.count == 1)
-        #expect(try pool.task(same).state == .failed && pool.task(same).cause.contains("already in the pool as repository main"))
+        #expect(try pool.task(same).state == .failed && pool.task(same).cause.contains("already in the pool as repository \"main\""))
         #expect(try pool.task(broken).cause == "The folder does not exist. Create it first.")
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -83,7 +83,7 @@ struct RepositoryTests {
         let done = pool.scene.apply(remove)
 
         expectRefused(used, .repositoryInUse)
-        #expect(Self.message(used).contains("virtual machine web has a disk there"))
+        #expect(Self.message(used).contains("virtual machine web has a disk in it"))
         expectRefused(busy, .repositoryInUse)
         #expect(done == .done(.none) && pool.scene.state.repositories.isEmpty && pool.scene.state.volumes.isEmpty)
         #expect(pool.scene.state.inconsistency == nil)
@@ -113,6 +113,6 @@ struct RepositoryTests {
         let events = pool.scene.state.events.events.dropFirst(before)
         #expect(events.allSatisfy { $0.kind == PoolEventKind.repositoryFilling.rawValue })
         let expected = ["is 81 % full", "is 91 % full", "has enough space again. It is 40 % full"]
-        #expect(events.map { String($0.text.prefix { $0 != "(" }) } == expected.map { "Repository main \($0) " })
+        #expect(events.map { String($0.text.prefix { $0 != "(" }) } == expected.map { "Repository \"main\" \($0) " })
     }
 }

@@ -239,8 +239,8 @@ struct ServerStateTests {
         #expect(
             scene.state.events.events.last?.text
                 == """
-                Server alpha is in maintenance and accepts no new virtual machines. Virtual machines still on the server: \(names) and \
-                2 more.
+                Server alpha is in maintenance and accepts no new virtual machines. These virtual machines are still on the server: \
+                \(names) and 2 more.
                 """)
     }
 

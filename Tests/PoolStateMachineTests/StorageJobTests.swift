@@ -65,9 +65,9 @@ struct StorageJobTests {
         let waiting = try pool.task(task)
         pool.scene.apply(.maintenance(server: Self.two, isOn: false))
 
-        #expect(waiting.state == .waiting && waiting.cause.contains("the role `utility` and sees repository main"))
+        #expect(waiting.state == .waiting && waiting.cause.contains("the role `utility` and sees repository \"main\""))
         #expect(try job(task, in: pool).server == Self.two && job(task, in: pool).attempt == 1)
-        #expect(try pool.task(task).state == .running && pool.task(task).cause == "Server beta is creating volume data.")
+        #expect(try pool.task(task).state == .running && pool.task(task).cause == "Server beta is creating disk \"data\".")
     }
 
     @Test("a job also begins when a server reports the repository, opens a session or is reachable again")
@@ -107,7 +107,7 @@ struct StorageJobTests {
         let done = pool.scene.report(task, .done(StorageFindings()), by: Self.one, attempt: 1)
 
         #expect(kept == before && silent.state == .running && silent.cause.contains("ovm server declare-dead alpha"))
-        #expect(heard.cause == "Server alpha is creating volume data.")
+        #expect(heard.cause == "Server alpha is creating disk \"data\".")
         #expect(try done == .done(.none) && pool.volume("data").state == .ready)
     }
 

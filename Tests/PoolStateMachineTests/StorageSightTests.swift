@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Who sees and uses volumes and templates")
 struct StorageSightTests {
-    /// Two groups, with a disk and an uploaded CD image of the first one. Users may name disks in /OVS, but not in /repo.
+    /// Two groups, with a disk and an uploaded ISO file of the first one. Users may name disks in /OVS, but not in /repo.
     private struct Scene {
         var pool: StorageScene
         let sara: Principal
@@ -42,7 +42,7 @@ struct StorageSightTests {
         let taken = scene.pool.scene.apply(.createVolume(try StorageScene.volume("data")), by: scene.leo)
         expectRefused(taken, .volumeNameTaken)
         guard case .refused(let refusal) = taken else { return }
-        #expect(refusal.message == "The name data is taken in this pool. Choose another name.")
+        #expect(refusal.message == "The name \"data\" is taken in this pool. Choose another name.")
     }
 
     @Test("a user may name the path of an own volume in a vm.cfg, and of no other one")
@@ -69,7 +69,7 @@ struct StorageSightTests {
         }
     }
 
-    @Test("only a manager approves, and then every user may read the CD image, and nobody writes to it")
+    @Test("only a manager approves, and then every user may read the ISO file, and nobody writes to it")
     func approves() throws {
         var scene = try Scene()
         let cd = try StorageScene.reference("cd")

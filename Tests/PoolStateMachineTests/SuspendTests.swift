@@ -257,7 +257,7 @@ struct SuspendTests {
         pool.scene.observe(pool.id, .ended(.crashed, isTooSoon: false))
 
         #expect(failed.status == .running && failed.intent == .running && failed.image == nil)
-        #expect(failed.cause == "The suspend failed: The disk is full.")
+        #expect(failed.cause == "The suspend failed. The disk is full.")
         #expect(cancelled == .done(.none) && pool.state(of: waiting) == .cancelled)
         #expect(try pool.machine.image == nil && pool.machine.task == nil)
         pool.scene.observe(pool.id, .stopped(.crashed, cause: "The guest crashed."))

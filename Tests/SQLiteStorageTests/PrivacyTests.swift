@@ -43,7 +43,7 @@ struct PrivacyTests {
         try FileManager.default.setAttributes([.posixPermissions: widened], ofItemAtPath: path)
 
         let cure = name.isEmpty ? "chmod 700" : "chmod 600"
-        let reason = "\(path) has mode \(String(widened, radix: 8)), so other users can access it (run \(cure) \(path))"
+        let reason = "\(path) has mode \(String(widened, radix: 8)), so other users can access it. Run `\(cure) \(path)`."
         #expect(refusal { try folder.open() } == .cannotOpen(path: folder.database, reason: reason))
     }
 
@@ -51,7 +51,7 @@ struct PrivacyTests {
     func refusesMissing() throws {
         let folder = try TemporaryFolder()
 
-        let reason = "\(folder.database): No such file or directory"
+        let reason = "The file does not exist."
         #expect(refusal { try folder.open() } == .cannotOpen(path: folder.database, reason: reason))
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path) == [])
     }
@@ -61,7 +61,7 @@ struct PrivacyTests {
         let folder = try TemporaryFolder()
         try Data("remains".utf8).write(to: URL(fileURLWithPath: folder.path + "/" + name))
 
-        let reason = "a database already exists there, and is never overwritten"
+        let reason = "A database already exists there, and ovm never overwrites one."
         #expect(refusal { try folder.create() } == .cannotOpen(path: folder.database, reason: reason))
         #expect(FileManager.default.contents(atPath: folder.path + "/" + name) == Data("remains".utf8))
     }

@@ -69,8 +69,8 @@ struct DataDirectoryTests {
                 refusal { () throws(EnvironmentError) in try directory.requirePrivacy() }?.message
             }
 
-            #expect(errors[0] == "Cannot use \(link.path): it is not a directory. Fix the cause, then try again.")
-            #expect(errors[1] == "Cannot use \(file.path): it is not a directory. Fix the cause, then try again.")
+            #expect(errors[0] == "ovm cannot use \(link.path), because it is not a directory. Fix the cause, then try again.")
+            #expect(errors[1] == "ovm cannot use \(file.path), because it is not a directory. Fix the cause, then try again.")
             #expect(errors[2] == "Cannot check \(absent.path): No such file or directory. Fix the cause, then try again.")
         }
     }
@@ -125,7 +125,7 @@ struct DataDirectoryTests {
 
             let error = refusal { () throws(EnvironmentError) in try directory.write([1], to: taken) }
 
-            #expect(error?.message == "Cannot write \(taken): Is a directory. Fix the cause, then try again.")
+            #expect(error?.message == "ovm cannot write \(taken): Is a directory. Fix the cause, then try again.")
             #expect(try names(in: directory.path) == ["certificates", "operator"])
         }
     }

@@ -99,10 +99,9 @@ struct FolderTests {
 
             let result = await client.perform(.destroy(domain: 1))
 
-            #expect(
-                result == .failed(cause: "The simulated host could not be reached, so nothing was done: No such file or directory."))
-            #expect(
-                await messageOfListing(client).hasPrefix("The hypervisor does not answer: No such file or directory. Check that the"))
+            let cause = "The system reported: No such file or directory."
+            #expect(result == .failed(cause: "The simulated host could not be reached, so nothing was done. \(cause)"))
+            #expect(await messageOfListing(client).hasPrefix("The simulated host could not be reached. \(cause) Check that the"))
         }
     }
 
@@ -114,7 +113,7 @@ struct FolderTests {
 
             let message = await messageOfListing(client)
 
-            #expect(message.hasPrefix("The hypervisor does not answer: the simulated host did not answer in time."))
+            #expect(message.hasPrefix("The simulated host did not answer in time."))
             withExtendedLifetime(socket) {}
         }
     }

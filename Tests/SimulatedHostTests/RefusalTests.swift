@@ -32,7 +32,7 @@ struct RefusalTests {
         let none = scene.perform(.createPaused(try Scene.specification(1, memory: 0)))
         let exact = scene.perform(.createPaused(try Scene.specification(1, memory: 62 * 1_024)))
 
-        #expect(refused == .failed(cause: "There is not enough free memory: 63489 MiB needed, 63488 MiB free."))
+        #expect(refused == .failed(cause: "The domain needs 63489 MiB of memory, but only 63488 MiB are free."))
         #expect(none == .failed(cause: "The domain is configured with no memory."))
         #expect(exact == .done)
         #expect(scene.model.freeMemory == .zero)
@@ -48,7 +48,7 @@ struct RefusalTests {
 
         #expect(type == .failed(cause: "The hypervisor cannot run domains of the type hvm."))
         #expect(bridge == .failed(cause: "The bridge xenbr7 does not exist."))
-        #expect(disk == .failed(cause: "The disk /OVSX/system.img does not exist: no storage root of this server contains it."))
+        #expect(disk == .failed(cause: "The disk /OVSX/system.img is not in any storage root of this server."))
         #expect(scene.model.domainReports.isEmpty)
     }
 

@@ -74,7 +74,7 @@ struct SettingsTests {
             (#"{"memory""#, "it is not the JSON of a simulated host (it cannot be parsed)"),
         ])
     func refuses(text: String, reason: String) {
-        #expect(refusal(text) == "simulated.json cannot be used: \(reason). Correct the file, or delete it to use the defaults.")
+        #expect(refusal(text) == "simulated.json cannot be used, because \(reason). Correct the file, or delete it to use the defaults.")
     }
 
     @Test("a file that is too long or not a regular file is rejected")

@@ -91,30 +91,31 @@ struct DeviceTests {
     @Test(
         "an invalid disk is refused",
         arguments: [
-            ("", "a disk without a virtual device"), ("/a", "a disk without a virtual device"),
-            ("/a,,,w", "a disk without a virtual device"),
-            (",,,ro", "a disk without a virtual device"), ("/a,zip,xvda", "the disk format \"zip\""),
-            ("/a,raw,xvda,x", "the disk access \"x\""), ("/a,raw,xvda,w,more", "the extra disk parameter \"more\""),
-            ("vmdk:/a,xvda,w", "the unknown disk prefix \"vmdk\""), ("/a,,hda:tape", "the device type \"tape\""),
-            ("/a,,x y", "the virtual device \"x y\""),
-            ("/a,,xvda,backendtype=blk", "the disk backend \"blk\""), ("/a,,xvda,specification=x", "the disk specification \"x\""),
-            ("/a,,xvda,target=/b", "a second target \"/b\" in one disk"),
-            ("/a,raw,xvda,format=vhd", "a second format \"vhd\" in one disk"),
-            ("vhd:/a,qcow,xvda", "a second format \"qcow\" in one disk"),
-            ("/a,,xvda,vdev=xvdb", "a second virtual device \"xvdb\" in one disk"),
-            ("/a,,xvda\\\", \\\"x", "the virtual device \"xvda\"\""), ("/a\\nb,,xvda", "a disk target with a control character"),
+            ("", "The disk has no virtual device"), ("/a", "The disk has no virtual device"),
+            ("/a,,,w", "The disk has no virtual device"),
+            (",,,ro", "The disk has no virtual device"), ("/a,zip,xvda", "The disk format \"zip\""),
+            ("/a,raw,xvda,x", "The access mode \"x\""), ("/a,raw,xvda,w,more", "The disk has an extra parameter, \"more\""),
+            ("vmdk:/a,xvda,w", "The disk prefix \"vmdk\""), ("/a,,hda:tape", "The device type \"tape\""),
+            ("/a,,x y", "The virtual device \"x y\""),
+            ("/a,,xvda,backendtype=blk", "The backend type \"blk\""),
+            ("/a,,xvda,specification=x", "The disk parameter `specification` cannot be \"x\""),
+            ("/a,,xvda,target=/b", "The disk has a second target, \"/b\""),
+            ("/a,raw,xvda,format=vhd", "The disk has a second format, \"vhd\""),
+            ("vhd:/a,qcow,xvda", "The disk has a second format, \"qcow\""),
+            ("/a,,xvda,vdev=xvdb", "The disk has a second virtual device, \"xvdb\""),
+            ("/a,,xvda\\\", \\\"x", "The virtual device \"xvda\"\""), ("/a\\nb,,xvda", "The disk's path contains a control character"),
         ])
-    func refusedDisk(_ text: String, _ found: String) {
+    func refusedDisk(_ text: String, _ cause: String) {
         let message = refusal("name = 't'\ndisk = [ \"\(text)\" ]")
 
-        #expect(message?.hasPrefix("t.cfg:2:10: Found \(found)") == true, "\(message ?? "accepted")")
+        #expect(message?.hasPrefix("t.cfg:2:10: \(cause)") == true, "\(message ?? "accepted")")
     }
 
     @Test("two disks with the same device are refused at the position of the second")
     func deviceTwice() {
         let message = refusal("name = 't'\ndisk = [ '/a,,xvda',\n  '/b,,xvda' ]")
 
-        #expect(message?.hasPrefix("t.cfg:3:3: Found a second disk \"xvda\".") == true)
+        #expect(message?.hasPrefix("t.cfg:3:3: Two disks use the virtual device \"xvda\".") == true)
     }
 
     @Test(
@@ -126,7 +127,7 @@ struct DeviceTests {
     func refusedDictionary(_ line: String) {
         let message = refusal("name = 't'\n\(line)")
 
-        #expect(message?.contains("Write the value without commas.") == true, "\(message ?? "accepted")")
+        #expect(message?.contains("no commas in its value.") == true, "\(message ?? "accepted")")
     }
 
     @Test("trust is written as xl's flag, and a VLAN keeps its leading zeros")
@@ -192,17 +193,18 @@ struct DeviceTests {
     @Test(
         "an invalid interface is refused",
         arguments: [
-            ("mac=00:16:3e:00:00", "the MAC address"), ("mac=00:16:3e:00:00:0g", "the MAC address"),
-            ("mac=0:16:3e:00:00:001", "the MAC address"),
-            ("type=tap", "the interface type \"tap\""), ("rate=fast", "the rate"), ("rate=0Mb/s", "the rate"), ("rate=1mb/s", "the rate"),
-            ("rate=1/s", "the rate"), ("rate=1Mb/s@", "the rate"), ("rate=4294967296b/s", "the rate"), ("rate=4294967295GB/s", "the rate"),
-            ("rate=1Mb/s@5000s", "the rate"), ("mtu=1", "mtu=\"1\""), ("mtu=x", "mtu=\"x\""), ("devid=-1", "devid=\"-1\""),
-            ("vlan=0", "the VLAN 0"),
-            ("vlan=4095", "the VLAN 4095"), ("trusted=maybe", "trusted=\"maybe\""),
+            ("mac=00:16:3e:00:00", "The MAC address"), ("mac=00:16:3e:00:00:0g", "The MAC address"),
+            ("mac=0:16:3e:00:00:001", "The MAC address"),
+            ("type=tap", "The interface type \"tap\""), ("rate=fast", "The rate"), ("rate=0Mb/s", "The rate"), ("rate=1mb/s", "The rate"),
+            ("rate=1/s", "The rate"), ("rate=1Mb/s@", "The rate"), ("rate=4294967296b/s", "The rate"), ("rate=4294967295GB/s", "The rate"),
+            ("rate=1Mb/s@5000s", "The rate"), ("mtu=1", "The interface parameter `mtu` cannot be \"1\""),
+            ("mtu=x", "The interface parameter `mtu` cannot be \"x\""), ("devid=-1", "The interface parameter `devid` cannot be \"-1\""),
+            ("vlan=0", "The VLAN ID cannot be 0"),
+            ("vlan=4095", "The VLAN ID cannot be 4095"), ("trusted=maybe", "The interface parameter `trusted` cannot be \"maybe\""),
         ])
-    func refusedInterface(_ text: String, _ found: String) {
+    func refusedInterface(_ text: String, _ cause: String) {
         let message = refusal("name = 't'\nvif = [ '\(text)' ]")
 
-        #expect(message?.hasPrefix("t.cfg:2:9: Found \(found)") == true, "\(message ?? "accepted")")
+        #expect(message?.hasPrefix("t.cfg:2:9: \(cause)") == true, "\(message ?? "accepted")")
     }
 }

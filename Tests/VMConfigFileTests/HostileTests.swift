@@ -25,16 +25,18 @@ struct HostileTests {
     @Test(
         "a mebibyte of one repeated unit is refused with the position and the limit",
         arguments: [
-            (filled("[", start: "a = "), "1:21: Found more than 16 levels"),
-            (filled("(", start: "a = "), "1:21: Found more than 16 levels"),
-            (filled("{'a':", start: "a = "), "1:85: Found more than 16 levels"),
-            (filled("x", start: "a = '", end: "'"), "1:5: Found a string of more than"),
-            (filled("''", start: "a = [", end: "]"), ""), (filled("1,", start: "a = [", end: "]"), "1:2054: Found more than 1024 elements"),
-            (filled("a=1\n"), "8193:1: Found more than 8192 settings"), (filled("a", end: "=1"), "1:1: Found a key of"),
+            (filled("[", start: "a = "), "1:21: The brackets are nested more than 16 levels"),
+            (filled("(", start: "a = "), "1:21: The brackets are nested more than 16 levels"),
+            (filled("{'a':", start: "a = "), "1:85: The brackets are nested more than 16 levels"),
+            (filled("x", start: "a = '", end: "'"), "1:5: The string is longer than"),
+            (filled("''", start: "a = [", end: "]"), ""),
+            (filled("1,", start: "a = [", end: "]"), "1:2054: The list has more than 1024 elements"),
+            (filled("a=1\n"), "8193:1: The file has more than 8192 settings"), (filled("a", end: "=1"), "1:1: The key is longer than"),
             (filled("a+=[1]\n"), "8193:1:"), (filled("9", start: "memory = "), "1:10:"),
-            (filled("'a' ", start: "a = "), "1:5: Found a string of more than"),
-            (filled("#"), "1:1048577: Found no name"),
-            (filled("\n"), ""), (filled(";"), ""), (filled("\\\n"), ""), (filled("a."), "1:1: Found the expression"),
+            (filled("'a' ", start: "a = "), "1:5: The string is longer than"),
+            (filled("#"), "1:1048577: The key `name` is missing"),
+            (filled("\n"), ""), (filled(";"), ""), (filled("\\\n"), ""),
+            (filled("a."), "1:1: A vm.cfg cannot contain code, such as the expression"),
             (filled("é", start: "a = "), "1:5:"),
             (filled("tap:", start: "name='a';disk=['", end: "/a']"), "1:"), (filled("0", start: "a = 0x"), "1:5:"),
             (filled("-", start: "a = "), "1:5:"),
@@ -50,7 +52,7 @@ struct HostileTests {
     func tooLong() {
         let text = String(repeating: " ", count: ConfigurationLimits.textBytes + 1)
 
-        #expect(refusal(text)?.hasPrefix("t.cfg:1:1: Found a text of more than 1048576 bytes.") == true)
+        #expect(refusal(text)?.hasPrefix("t.cfg:1:1: The file is larger than 1 MiB.") == true)
     }
 
     @Test("unusual forms that no sample has are accepted")

@@ -70,6 +70,6 @@ struct LossTests {
 
         let error = #expect(throws: DomainConfigurationError.self) { try configuration.converted(for: .pool) }
 
-        #expect(error?.message.hasPrefix("t.cfg:1:1: Found a configuration that is too large to convert") == true)
+        #expect(error?.message.hasPrefix("t.cfg:1:1: The configuration is too large to convert") == true)
     }
 }

@@ -43,7 +43,7 @@ struct OracleRepositoryTests {
             identity: "old", present: present ?? OracleRepository.Present(names: taken))
     }
 
-    @Test("the five folders become machines, templates, CD images and shared disks, without a problem")
+    @Test("the five folders become machines, templates, ISO files and shared disks, without a problem")
     func readsFolders() {
         let repository = read()
 

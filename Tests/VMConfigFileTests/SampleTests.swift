@@ -104,8 +104,8 @@ struct SampleTests {
 
         #expect(
             error?.message == """
-                refused.cfg:4:9: Found the call os.popen(...). Write a string in quotes, a number or a list. A configuration \
-                cannot contain code.
+                refused.cfg:4:9: A vm.cfg cannot contain code, such as the call os.popen(...). Write a string in quotes, a number or \
+                a list.
                 """)
         #expect(error?.line == 4 && error?.column == 9 && error?.file == "refused.cfg")
     }

@@ -6,23 +6,24 @@ struct SettingsTests {
     @Test(
         "an invalid value is refused with its position",
         arguments: [
-            ("memory = 0", "2:10: Found memory = 0."), ("memory = -1", "2:10: Found memory = -1."),
-            ("memory = '12x'", "2:10: Found memory = \"12x\"."),
-            ("memory = 1000000000000000000000000000000", "2:10: Found memory = 1000000000000000000000000000000."),
+            ("memory = 0", "2:10: The key `memory` cannot be 0."), ("memory = -1", "2:10: The key `memory` cannot be -1."),
+            ("memory = '12x'", "2:10: The key `memory` cannot be \"12x\"."),
+            ("memory = 1000000000000000000000000000000", "2:10: The key `memory` cannot be 1000000000000000000000000000000."),
             ("memory = 1.5", "2:10:"),
-            ("memory = [1]", "2:10: Found memory = a list."), ("memory = True", "2:10:"),
-            ("maxmem = 32", "2:10: Found maxmem = 32 (less than memory = 64)."),
-            ("vcpus = 0", "2:9: Found vcpus = 0."), ("vcpus = 8193", "2:9:"),
-            ("vcpus = 4; maxvcpus = 2", "2:23: Found maxvcpus = 2 (less than vcpus = 4)."),
-            ("name = 'a/b'", "2:8: Found the name \"a/b\"."), ("name = 'a\\nb'", "2:8:"), ("name = ''", "2:8: Found an empty name."),
+            ("memory = [1]", "2:10: The key `memory` cannot be a list."), ("memory = True", "2:10:"),
+            ("maxmem = 32", "2:10: The value of `maxmem` (32) is less than `memory` (64)."),
+            ("vcpus = 0", "2:9: The key `vcpus` cannot be 0."), ("vcpus = 8193", "2:9:"),
+            ("vcpus = 4; maxvcpus = 2", "2:23: The value of `maxvcpus` (2) is less than `vcpus` (4)."),
+            ("name = 'a/b'", "2:8: The name \"a/b\" is not valid."), ("name = 'a\\nb'", "2:8:"), ("name = ''", "2:8: The name is empty."),
             ("name = ' a'", "2:8:"),
-            ("name = '..'", "2:8:"), ("name = u'a\\u202eb'", "2:8:"), ("name = ['a']", "2:8: Found a list for `name`."),
-            ("uuid = 'xyz'", "2:8: Found the UUID"),
-            ("uuid = '0004fb00-0006-0000-a1c3-e7d29b5f4c0'", "2:8:"), ("type = 'xen'", "2:8: Found the domain type \"xen\"."),
+            ("name = '..'", "2:8:"), ("name = u'a\\u202eb'", "2:8:"), ("name = ['a']", "2:8: The key `name` cannot be a list."),
+            ("uuid = 'xyz'", "2:8: The UUID"),
+            ("uuid = '0004fb00-0006-0000-a1c3-e7d29b5f4c0'", "2:8:"), ("type = 'xen'", "2:8: The domain type \"xen\" is unknown."),
             ("builder = 'x'", "2:11:"),
-            ("on_crash = 'explode'", "2:12: Found on_crash = \"explode\". Write one of destroy"),
+            ("on_crash = 'explode'", "2:12: The key `on_crash` cannot be \"explode\". Write one of these: destroy"),
             ("OVM_high_availability = 'maybe'", "2:25:"),
-            ("disk = 5", "2:8: Found a number in `disk`."), ("disk = [ ['a'] ]", "2:10: Found a list in `disk`."),
+            ("disk = 5", "2:8: The key `disk` cannot contain a number."),
+            ("disk = [ ['a'] ]", "2:10: The key `disk` cannot contain a list."),
             ("kernel = [1]", "2:10:"), ("vif = [ 1 ]", "2:9:"),
         ])
     func refused(_ line: String, _ expected: String) {
@@ -36,7 +37,7 @@ struct SettingsTests {
         let message = refusal("memory = 64\n")
         let alone = try DomainConfigurationText.parse("name = 'a'", file: "t.cfg")
 
-        #expect(message?.hasPrefix("t.cfg:2:1: Found no name before the end of the file.") == true)
+        #expect(message?.hasPrefix("t.cfg:2:1: The key `name` is missing.") == true)
         #expect(alone.settings.memoryMebibytes == 32 && alone.settings.virtualCPUs == 1 && alone.settings.domainType == .paravirtualized)
         #expect(alone.warnings.count == 1)
     }
@@ -100,7 +101,7 @@ struct SettingsTests {
             ("dhcp = 'on'", 2, 1, "The key `dhcp` is only for xm. It is kept, but xl ignores it."),
             ("pae = 7", 2, 7, "The key `pae` should be a number from 0 to 1, not 7. The value is kept."),
             ("cpu_weight = 'x'", 2, 14, "The key `cpu_weight` should be a number from 1 to 65535, not \"x\". The value is kept."),
-            ("vcpus = 010", 2, 9, "\"010\" has a leading zero, so it is octal and means 8."),
+            ("vcpus = 010", 2, 9, "The number \"010\" has a leading zero, so it is octal and means 8."),
             ("vcpus = '010'", 2, 9, "The value of `vcpus` has a leading zero, so it is octal and means 8."),
             ("vnuma = None", 2, 1, "The key `vnuma` is None, so it is removed."),
             ("pci = [ 'a' 'b' ]", 2, 13, "Two adjacent strings are joined. A comma may be missing between them."),

@@ -133,7 +133,7 @@ struct UploadTests {
         #expect(scene.names("iso") == [])
     }
 
-    @Test("a disk image is no CD image: the refusal names the right commands")
+    @Test("a disk image is no ISO file: the refusal names the right commands")
     func refusesDiskImageAsCD() async throws {
         let scene = try await Scene()
         let operation = StorageOperation.receive(scene.volume(file), kind: .iso, bytes: 12, nil)

@@ -141,7 +141,7 @@ struct XFSTests {
         let result = await scene.perform(
             .importDisk(scene.volume("disks/new.img"), from: scene.volume("packages/small.qcow2"), member: member), attempt(5))
 
-        #expect(result.cause?.contains("Delete volumes that nobody uses") == true)
+        #expect(result.cause?.contains("Delete unused disks") == true)
         #expect(scene.names() == [])
         #expect(await scene.perform(.create(scene.volume("disks/next.img"), size: Mebibytes(1)), attempt(6)).cause == nil)
     }

@@ -100,8 +100,8 @@ struct HostTests {
 
         #expect(
             error?.message == """
-                Xen is not running on this server: /nowhere/privcmd do not exist. Boot this server with Xen and run ovm in Domain-0, as \
-                root.
+                Xen is not running on this server. The kernel has no /nowhere/privcmd. Boot this server with Xen and run ovm in Domain-0, \
+                as root.
                 """)
     }
 

@@ -112,7 +112,7 @@ struct PlanTests {
 
         #expect(plan.warnings.map(\.key) == ["pci", "pae", "localtime", "mystery", "cpus"])
         #expect(plan.warnings.map(\.line) == [3, 4, 5, 6, 7])
-        #expect(plan.warnings[1].sentence == "The key `pae` is ignored: it applies to hvm machines only, and this machine is pv.")
+        #expect(plan.warnings[1].sentence == "The key `pae` is ignored. It applies to hvm machines only, and this machine is pv.")
     }
 
     @Test("a configuration can be checked without a domain")

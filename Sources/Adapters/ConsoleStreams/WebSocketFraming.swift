@@ -71,10 +71,10 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         silence = 0
         let frame = unwrapInboundIn(data)
         guard (frame.maskKey != nil) == (end == .server) else {
-            return refuse(.protocolError, "The console connection received invalid data: a WebSocket frame with a wrong mask.", context)
+            return refuse(.protocolError, "The console connection received a WebSocket frame with a wrong mask.", context)
         }
         guard !frame.rsv1, !frame.rsv2, !frame.rsv3 else {
-            return refuse(.protocolError, "The console connection received invalid data: a WebSocket frame with reserved bits.", context)
+            return refuse(.protocolError, "The console connection received a WebSocket frame with reserved bits.", context)
         }
         switch frame.opcode {
         case .binary, .text, .continuation: takeData(frame, context)
@@ -84,13 +84,13 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         case .pong: break
         case .connectionClose: takeFarewell(frame, context)
         default:
-            refuse(.protocolError, "The console connection received invalid data: a WebSocket frame of an unknown type.", context)
+            refuse(.protocolError, "The console connection received a WebSocket frame of an unknown type.", context)
         }
     }
 
     private func takeData(_ frame: WebSocketFrame, _ context: ChannelHandlerContext) {
         guard (frame.opcode == .continuation) == isWithinMessage else {
-            return refuse(.protocolError, "The console connection received invalid data: WebSocket frames in the wrong order.", context)
+            return refuse(.protocolError, "The console connection received WebSocket frames in the wrong order.", context)
         }
         isWithinMessage = !frame.fin
         let bytes = frame.unmaskedData
@@ -113,9 +113,9 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         switch error {
         case .invalidFrameLength:
             refuse(
-                .messageTooLarge, "The console connection received invalid data: a WebSocket frame over \(Self.frameBytes) bytes.", context)
+                .messageTooLarge, "The console connection received a WebSocket frame over \(Self.frameBytes) bytes.", context)
         case .fragmentedControlFrame, .multiByteControlFrameLength:
-            refuse(.protocolError, "The console connection received invalid data: a wrong WebSocket control frame.", context)
+            refuse(.protocolError, "The console connection received an invalid WebSocket control frame.", context)
         }
     }
 
@@ -140,7 +140,7 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         if isReadAsked { silence += 1 }
         if silence >= Self.silentPulses {
             context.fireUserInboundEventTriggered(
-                ConsoleEnded(.lost(cause: "The console connection was lost: the other side has not answered for a minute.")))
+                ConsoleEnded(.lost(cause: "The console connection was lost. The other side has not answered for a minute.")))
             return context.close(promise: nil)
         }
         if end == .server, context.channel.isWritable { send(.ping, ByteBuffer(), context) }

@@ -2,7 +2,7 @@ package import AgentPorts
 import Foundation
 package import PoolModel
 
-/// Reads and converts disk images that came from outside, and makes CD images for the first boot.
+/// Reads and converts disk images that came from outside, and makes ISO files for the first boot.
 ///
 /// Foreign files are hostile: a header can name any file of the server. Three walls stand against that. Our own code reads the header and
 /// refuses images that need other files. QEMU is told the format and never looks for another file. And QEMU runs in a `Sandbox`.
@@ -56,7 +56,7 @@ package struct DiskImageTool: Sendable {
         }
     }
 
-    /// Makes a CD image with the label `cidata`, from which cloud-init takes the settings of a first boot.
+    /// Makes an ISO file with the label `cidata`, from which cloud-init takes the settings of a first boot.
     ///
     /// - Parameter draft: a file that does not exist yet. After a failure, it is gone.
     package func writeFirstBoot(_ settings: FirstBoot, to draft: String) async throws(VolumeError) {

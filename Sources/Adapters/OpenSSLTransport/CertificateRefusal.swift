@@ -42,7 +42,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             to renew the certificate.
             """
         case .notVerified where isNotYetValid:
-            "The certificate is not valid yet. Synchronize the clocks of both servers: they may differ by at most 30 s."
+            "The certificate is not valid yet. Synchronize the clocks of both servers. They may differ by at most 30 s."
         case .notVerified(_, let depth, let reason):
             "The certificate could not be verified (\(reason), depth \(depth)). Use a certificate that this pool issued."
         case .noIdentity:
@@ -59,8 +59,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .unknownServer(let identity):
             """
-            \(identity) is not a current member of the pool, or its key has changed. If `ovm server ls` still shows this server, \
-            remove it with `ovm server remove`. To use the server again, join it with an empty data directory.
+            The server \(identity) is not a current member of the pool, or its key has changed. If `ovm server ls` still shows that \
+            server, remove it with `ovm server remove`. To use the server again, join it with an empty data directory.
             """
         case .authorityNotPresented(let pinned):
             """

@@ -18,7 +18,7 @@ extension SQLitePoolStorage {
         let files = StorageFiles(path: path)
         try files.requireFolderPrivacy()
         guard try !files.exist() else {
-            throw .cannotOpen(path: path, reason: "a database already exists there, and is never overwritten")
+            throw .cannotOpen(path: path, reason: "A database already exists there, and ovm never overwrites one.")
         }
         let draft = StorageFiles(path: path + ".new")
         try draft.remove()

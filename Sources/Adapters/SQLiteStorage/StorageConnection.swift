@@ -49,7 +49,7 @@ final class StorageConnection: Sendable {
         let level = try database.texts("PRAGMA synchronous")
         guard journal == ["wal"], level == ["2"] else {
             throw StorageError.cannotOpen(
-                path: files.path, reason: "SQLite cannot use a write-ahead log on this file system (use a local disk)")
+                path: files.path, reason: "SQLite cannot use a write-ahead log on this file system. Use a local disk.")
         }
         if isNew { try StorageSchema.create(in: database) } else { try StorageSchema.bringUpToDate(database, path: files.path) }
     }

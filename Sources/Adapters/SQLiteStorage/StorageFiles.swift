@@ -17,14 +17,14 @@ struct StorageFiles {
     func requirePrivacy() throws(StorageError) {
         try requireFolderPrivacy()
         guard try requirePrivacy(of: path, expected: S_IFREG, cure: "chmod 600") else {
-            throw failure("\(path): \(String(cString: strerror(ENOENT)))")
+            throw failure("The file does not exist.")
         }
         for companion in companions { _ = try requirePrivacy(of: companion, expected: S_IFREG, cure: "chmod 600") }
     }
 
     func requireFolderPrivacy() throws(StorageError) {
         guard try requirePrivacy(of: folder, expected: S_IFDIR, cure: "chmod 700") else {
-            throw failure("the folder \(folder) does not exist")
+            throw failure("The folder \(folder) does not exist.")
         }
     }
 
@@ -38,11 +38,11 @@ struct StorageFiles {
             throw systemFailure(name)
         }
         guard status.st_mode & S_IFMT == expected else {
-            throw failure("\(name) is not a \(expected == S_IFDIR ? "folder" : "plain file")")
+            throw failure("\(name) is not a \(expected == S_IFDIR ? "folder" : "plain file").")
         }
         guard status.st_mode & 0o077 == 0 else {
             let mode = String(status.st_mode & 0o777, radix: 8)
-            throw failure("\(name) has mode \(mode), so other users can access it (run \(cure) \(name))")
+            throw failure("\(name) has mode \(mode), so other users can access it. Run `\(cure) \(name)`.")
         }
         return true
     }
@@ -109,7 +109,7 @@ struct StorageFiles {
     }
 
     private func systemFailure(_ name: String) -> StorageError {
-        failure("\(name): \(String(cString: strerror(errno)))")
+        failure("The system refused access to \(name): \(String(cString: strerror(errno))).")
     }
 
     private func failure(_ reason: String) -> StorageError { .cannotOpen(path: path, reason: reason) }

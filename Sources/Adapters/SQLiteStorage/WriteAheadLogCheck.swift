@@ -18,7 +18,7 @@ struct WriteAheadLogCheck {
         let descriptor = open(name, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             if errno == ENOENT { return }
-            throw .cannotOpen(path: name, reason: String(cString: strerror(errno)))
+            throw .cannotOpen(path: name, reason: "The system reported: \(String(cString: strerror(errno))).")
         }
         defer { close(descriptor) }
         guard let header = try bytes(headerBytes, from: descriptor, name) else { return }

@@ -30,8 +30,8 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             """
         case .notOwned(let path):
             "\(path) belongs to another user. Run ovm as that user, or change the owner with `chown`."
-        case .refused(let operation, let path, let reason):
-            "Cannot \(operation) \(path): \(reason). Fix the cause, then try again."
+        case .refused:
+            "\(withoutGeneralAdvice) Fix the cause, then try again."
         case .inUse(let path):
             "An agent already uses the data directory \(path). Stop that agent first, or choose another data directory."
         case .notFounded(let path):
@@ -43,7 +43,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             delete this directory instead.
             """
         case .badConfiguration(let path, let reason):
-            "\(path) cannot be used: \(reason). Correct the file, or restore it from a backup."
+            "\(path) cannot be used, because \(reason). Correct the file, or restore it from a backup."
         case .outdated(let path, let runs, let server):
             """
             The data directory \(path) is an old copy. The directory lacks changes that this server had already stored for the pool. \
@@ -53,5 +53,11 @@ package enum EnvironmentError: Error, Hashable, Sendable {
         case .noFreePort:
             "No free port was found on 127.0.0.1. Stop some programs, then try again."
         }
+    }
+
+    /// The message for a caller that adds its own advice. Our own reasons begin with "it". All others are messages of the system.
+    package var withoutGeneralAdvice: String {
+        guard case .refused(let operation, let path, let reason) = self else { return message }
+        return "ovm cannot \(operation) \(path)\(reason.hasPrefix("it ") ? ", because" : ":") \(reason)."
     }
 }

@@ -47,9 +47,9 @@ final class HypervisorLink {
 
     /// Sends a request as soon as there is a connection. If the caller fails the promise earlier, the request is dropped.
     func ask(_ call: HostCall, _ promise: EventLoopPromise<HostReply>) {
-        if case .closed = state { return promise.fail(LinkFailure.notSent(reason: "this program has closed its connection")) }
+        if case .closed = state { return promise.fail(LinkFailure.notSent(reason: "This program has closed its connection.")) }
         guard pending.count < SimulatedHostLimits.outstandingRequests - 1 else {
-            return promise.fail(LinkFailure.notSent(reason: "\(pending.count) requests already wait for an answer"))
+            return promise.fail(LinkFailure.notSent(reason: "\(pending.count) requests already wait for an answer."))
         }
         let id = nextRequest
         nextRequest += 1
@@ -155,7 +155,7 @@ final class HypervisorLink {
     private func send(_ request: HostRequest, on channel: any Channel) {
         let bytes = HostLine.encode(request)
         guard bytes.count <= SimulatedHostLimits.lineBytes else {
-            pending[request.id]?.fail(LinkFailure.notSent(reason: "the request of \(bytes.count) bytes is too large for the host"))
+            pending[request.id]?.fail(LinkFailure.notSent(reason: "The request of \(bytes.count) bytes is too large for the host."))
             return
         }
         channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil)
@@ -163,9 +163,9 @@ final class HypervisorLink {
 
     private static func text(of error: any Error) -> String {
         switch error {
-        case let error as IOError: SystemText.error(error.errnoCode)
+        case let error as IOError: "The system reported: \(SystemText.error(error.errnoCode))."
         case let error as SimulatedHostError: error.message
-        default: "the connection failed"
+        default: "The connection failed."
         }
     }
 

@@ -31,7 +31,7 @@ package enum SimulatedHostError: Error, Hashable, Sendable {
         case .inUse(let folder):
             "Another simulated host uses \(folder). Stop it first, or choose another data directory."
         case .badSettings(let path, let reason):
-            "\(path) cannot be used: \(reason). Correct the file, or delete it to use the defaults."
+            "\(path) cannot be used, because \(reason). Correct the file, or delete it to use the defaults."
         case .system(let operation, let path, let code):
             "The system refused to \(operation) \(path): \(SystemText.error(code)). Fix the cause, then try again."
         }

@@ -190,7 +190,7 @@ struct TravellingText: Sendable {
                     found = document
                 }
             } catch {
-                throw TransferFailure("The target server cannot read the domain of a simulated host: \(error.reason).")
+                throw TransferFailure("The target server cannot read the domain of a simulated host, because \(error.reason).")
             }
         }
         guard let found else { throw TransferFailure("The stream ended before the domain of a simulated host arrived.") }

@@ -57,7 +57,7 @@ package final class SimulatedHypervisor: HypervisorPort {
 
     package func listDomains() async throws(HypervisorError) -> [DomainReport] {
         guard case .domains(let documents) = try await look(.list) else { throw Self.mismatch }
-        guard documents.count <= SimulatedHostLimits.domains else { throw .invalidAnswer(reason: "it lists \(documents.count) domains") }
+        guard documents.count <= SimulatedHostLimits.domains else { throw .invalidAnswer(reason: "it lists too many domains") }
         do throws(DocumentFault) {
             var reports: [DomainReport] = []
             for document in documents { reports.append(try document.report()) }
@@ -78,7 +78,7 @@ package final class SimulatedHypervisor: HypervisorPort {
 
     package func usage() async throws(HypervisorError) -> [DomainUsage] {
         guard case .usage(let documents) = try await look(.usage, within: min(patience, Self.usagePatience)) else { throw Self.mismatch }
-        guard documents.count <= SimulatedHostLimits.domains else { throw .invalidAnswer(reason: "it lists \(documents.count) domains") }
+        guard documents.count <= SimulatedHostLimits.domains else { throw .invalidAnswer(reason: "it lists too many domains") }
         do throws(DocumentFault) {
             var usage: [DomainUsage] = []
             for document in documents { usage.append(try document.usage()) }
@@ -102,7 +102,7 @@ package final class SimulatedHypervisor: HypervisorPort {
     }
 
     package func perform(_ operation: DomainOperation) async -> DomainOperationResult {
-        guard !operation.isMove else { return .failed(cause: "The migration failed: the connection to the other server is missing.") }
+        guard !operation.isMove else { return .failed(cause: "The two servers are not connected.") }
         do throws(LinkFailure) {
             switch try await ask(.perform(OperationDocument(operation)), within: nil) {
             case .performed(nil): return .done
@@ -139,7 +139,7 @@ package final class SimulatedHypervisor: HypervisorPort {
 
     /// The timeout for reading resource usage.
     private static let usagePatience = Duration.seconds(2)
-    private static let mismatch = HypervisorError.invalidAnswer(reason: "the answer does not match the request")
+    private static let mismatch = HypervisorError.invalidAnswer(reason: "it does not match the request")
 
     static func bounded(_ text: String) -> String {
         text.utf8.count <= SimulatedHostLimits.causeBytes ? text : String(text.prefix(SimulatedHostLimits.causeBytes / 4)) + "..."
@@ -183,7 +183,7 @@ extension LinkFailure {
     /// The result of an operation for the operator, as far as it is known.
     var operationCause: String {
         switch self {
-        case .notSent(let reason): "The simulated host could not be reached, so nothing was done: \(reason)."
+        case .notSent(let reason): "The simulated host could not be reached, so nothing was done. \(reason)"
         case .lost: "The connection to the simulated host broke before the answer. The result of the operation is unknown."
         case .timedOut: "The simulated host did not answer in time. The result of the operation is unknown."
         case .nonsense: "The simulated host sent an invalid answer. The result of the operation is unknown."
@@ -194,11 +194,11 @@ extension LinkFailure {
     /// The failure of a query.
     var hypervisorError: HypervisorError {
         switch self {
-        case .notSent(let reason): .unreachable(reason: reason)
-        case .lost: .unreachable(reason: "the connection to the simulated host broke")
-        case .timedOut: .unreachable(reason: "the simulated host did not answer in time")
-        case .cancelled: .unreachable(reason: "the agent stopped waiting")
-        case .nonsense: .invalidAnswer(reason: "the simulated host sent an invalid line")
+        case .notSent(let reason): .unreachable(reason: "The simulated host could not be reached. \(reason)")
+        case .lost: .unreachable(reason: "The connection to the simulated host broke.")
+        case .timedOut: .unreachable(reason: "The simulated host did not answer in time.")
+        case .cancelled: .unreachable(reason: "The agent stopped waiting for the simulated host.")
+        case .nonsense: .invalidAnswer(reason: "it cannot be parsed")
         }
     }
 }

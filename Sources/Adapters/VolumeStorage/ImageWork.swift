@@ -16,7 +16,7 @@ package protocol ImageWork: Sendable {
         _ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64, progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError)
 
-    /// Makes a CD image in a file that does not exist yet.
+    /// Makes an ISO file in a file that does not exist yet.
     func writeFirstBoot(_ settings: FirstBoot, to draft: String) async throws(VolumeError)
 }
 

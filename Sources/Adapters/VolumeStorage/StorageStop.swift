@@ -20,7 +20,7 @@ enum StorageStop: Error, Hashable, Sendable {
     static func system(_ action: String, _ code: Int32) -> StorageStop {
         switch code {
         case ENOSPC, EDQUOT:
-            .failed(VolumeError(.full, "There is no space left to \(action). Delete volumes that nobody uses, then try again."))
+            .failed(VolumeError(.full, "There is no space left to \(action). Delete unused disks or ISO files, then try again."))
         case EROFS:
             .other(
                 """

@@ -19,7 +19,7 @@ extension VolumeStorage {
         }
     }
 
-    /// Makes the CD image in a temporary file, and then copies it. So it can also be a volume of a thin pool.
+    /// Makes the ISO file in a temporary file, and then copies it. So it can also be a volume of a thin pool.
     func writeFirstBoot(_ work: Work, _ settings: FirstBoot) async throws(StorageStop) -> StorageFindings {
         try await make(work, size: .zero) { () throws(StorageStop) in
             let scratch = try ScratchFolder()

@@ -116,6 +116,6 @@ extension VolumeStorage {
     }
 
     static func tooSmall(_ original: String) -> StorageStop {
-        .other("\(original) is larger than the new volume. Choose a larger size for the new volume, then try again.")
+        .other("\(original) is larger than the new disk. Choose a larger size, then try again.")
     }
 }

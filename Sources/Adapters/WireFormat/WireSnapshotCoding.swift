@@ -34,7 +34,7 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         } catch let error as WireError where error.isNewer {
             throw PoolStateDecodingError(
                 message: """
-                    The snapshot of the pool's state was written by a newer agent: \(error.message) \
+                    The snapshot of the pool's state was written by a newer agent. \(error.message) \
                     Install the newest agent version on this server, then start the agent again.
                     """)
         } catch let error as WireError {

@@ -79,10 +79,13 @@ extension Agent {
         afterApplying(&effects)
     }
 
+    /// The name of a server for a message. Its number, if the state does not have the server yet.
+    func serverName(_ id: ServerID) -> String { state.servers[id]?.name.text ?? "\(id)" }
+
     /// Ends this agent for ever, because its disk has lost entries that it had acknowledged. It must not vote or acknowledge again.
     private mutating func retire(losing index: LogIndex, _ effects: inout [AgentEffect]) {
         isHalted = true
-        let name = state.servers[identity.server].map { "\($0.name)" } ?? "\(identity.server)"
+        let name = serverName(identity.server)
         effects.append(
             .retire(
                 """

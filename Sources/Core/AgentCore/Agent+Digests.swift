@@ -65,9 +65,9 @@ extension Agent {
         if let leader, leader != identity.server, let digest = digests.digest(of: leader, at: index), digest != own {
             return halt(
                 """
-                The pool data on this server (server \(identity.server)) differs from the data on the Server Pool Master \
-                (server \(leader)), at log entry \(index). Neither version matches a majority of the voting servers. Copy both data \
-                directories for analysis. Then run `ovm server remove` on another server, and join this server again with an empty data \
+                The pool data on this server differs from the data on the Server Pool Master (server \(serverName(leader))), at log \
+                entry \(index). Neither version matches a majority of the voting servers. Copy both data directories for analysis. Then \
+                run `ovm server remove \(serverName(identity.server))` on another server, and join this server again with an empty data \
                 directory (`ovm pool join`).
                 """, &effects)
         }
@@ -78,23 +78,24 @@ extension Agent {
     }
 
     private mutating func haltBefore(_ majority: [ServerID], at index: LogIndex, _ effects: inout [AgentEffect]) {
-        let names = majority.map { "\($0)" }.joined(separator: ", ")
+        let names = majority.map { serverName($0) }.joined(separator: ", ")
         halt(
             """
-            The pool data on this server (server \(identity.server)) differs from the data on the majority of the voting servers \
-            (\(names)), at log entry \(index). Copy this server's data directory for analysis. Then run `ovm server remove` on another \
+            The pool data on this server differs from the data on the majority of the voting servers (\(names)), at log entry \(index). \
+            Copy this server's data directory for analysis. Then run `ovm server remove \(serverName(identity.server))` on another \
             server, and join this server again with an empty data directory (`ovm pool join`).
             """, &effects)
     }
 
     private mutating func noticeDifferences(of servers: [ServerID], at index: LogIndex, _ effects: inout [AgentEffect]) {
         for server in servers where digests.notice(server, at: index) {
+            let name = serverName(server)
             effects.append(
                 .notice(
                     .error,
                     """
-                    The pool data on server \(server) differs from the data on this server, at log entry \(index). \
-                    Read the agent's log on server \(server). If that agent has stopped, run `ovm server remove`, and join the server again.
+                    The pool data on server \(name) differs from the data on this server, at log entry \(index). Read the agent's log on \
+                    server \(name). If that agent has stopped, run `ovm server remove \(name)`, and join the server again.
                     """))
         }
     }

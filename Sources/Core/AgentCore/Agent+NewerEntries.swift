@@ -36,8 +36,8 @@ extension Agent {
             .notice(
                 .error,
                 """
-                Server \(sender) sent log entry \(entry.index), which a newer agent version wrote. \(entry.cause) This agent will stop \
-                when a majority of the voting servers has stored the entry. Install the newest agent version on this server.
+                Server \(serverName(sender)) sent log entry \(entry.index), which a newer agent version wrote. \(entry.cause) This agent \
+                will stop when a majority of the voting servers has stored the entry. Install the newest agent version on this server.
                 """))
     }
 

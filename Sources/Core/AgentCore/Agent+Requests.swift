@@ -103,11 +103,12 @@ extension Agent {
             return
         }
         guard mayForward(entry, sender) else {
-            effects.append(.notice(.warning, "A command from server \(sender) was refused: that server may not act as \(entry.principal)."))
+            let text = "A command from server \(serverName(sender)) was refused. That server may not act as \(entry.principal)."
+            effects.append(.notice(.warning, text))
             return
         }
         if let refusal = entry.refusalOfSize {
-            effects.append(.notice(.warning, "A command from server \(sender) was refused. \(refusal.message)"))
+            effects.append(.notice(.warning, "A command from server \(serverName(sender)) was refused. \(refusal.message)"))
             return
         }
         let token = requests.makeToken()
@@ -140,8 +141,8 @@ extension Agent {
     mutating func say(_ command: PoolCommand, as principal: Principal, _ effects: inout [AgentEffect]) {
         let entry = PoolEntry(command: command, principal: principal, proposedAt: now.wall)
         if entry.refusalOfSize != nil {
-            let size = "The report is too large: \(entry.approximateSize) bytes, limit \(PoolLimits.entryBytes)."
-            if !duties.wasWarnedOfSize { effects.append(.notice(.error, "This server cannot report to the pool. \(size)")) }
+            let text = "This server cannot report to the pool. The report is too large. \(entry.excessOfSize)"
+            if !duties.wasWarnedOfSize { effects.append(.notice(.error, text)) }
             duties.wasWarnedOfSize = true
             return
         }

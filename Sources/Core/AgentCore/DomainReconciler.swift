@@ -61,8 +61,8 @@ struct DomainReconciler: Sendable {
         let name = state.machines[running.key.machine]?.name.text ?? "number \(running.key.machine)"
         switch result {
         case .done: break
-        case .dumped(let path): effects.append(.notice(.information, "Virtual machine \(name): its memory was dumped to \(path)."))
-        case .failed(let cause): effects.append(.notice(.warning, "Virtual machine \(name): \(cause)"))
+        case .dumped(let path): effects.append(.notice(.information, "The memory of virtual machine \(name) was dumped to \(path)."))
+        case .failed(let cause): effects.append(.notice(.warning, "An operation on virtual machine \(name) failed. \(cause)"))
         }
         list.request(&effects)
     }
@@ -155,7 +155,7 @@ struct DomainReconciler: Sendable {
         return AgentView(
             pool: pass.identity.pool, server: pass.identity.server, session: pass.session, now: pass.now, isStopping: pass.isStopping,
             limits: pass.limits,
-            sighting: here.map { "a copy of it runs as the unmanaged domain \($0.domain) on this server" }
+            sighting: here.map { "a copy of the machine runs outside the pool's control, as domain \($0.domain) on the same server" }
                 ?? state.sightingWords(of: machine.id),
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, releasedPaths: state.settings.releasedPaths)
     }
@@ -185,7 +185,7 @@ struct DomainReconciler: Sendable {
         guard pass.now - attempt.began >= limit, operations[attempt.id]?.isSilenceLogged == false else { return }
         operations[attempt.id]?.isSilenceLogged = true
         let silence = "The hypervisor has not answered \(attempt.operation.words) for \(limit.components.seconds) s."
-        effects.append(.notice(.error, "Virtual machine \(machine.name): \(silence)"))
+        effects.append(.notice(.error, "An operation on virtual machine \(machine.name) is stuck. \(silence)"))
     }
 
     // MARK: A server that was declared dead

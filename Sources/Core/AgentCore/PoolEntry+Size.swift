@@ -10,13 +10,26 @@ extension PoolEntry {
     /// the entry is small enough.
     var refusalOfSize: PoolRefusal? {
         guard approximateSize > PoolLimits.entryBytes else { return nil }
-        return PoolRefusal(
-            .invalidValue,
-            "The request is too large: \(approximateSize) bytes, limit \(PoolLimits.entryBytes). Shorten the configuration or the tag.")
+        return PoolRefusal(.invalidValue, "The request is too large. \(excessOfSize) \(command.cureOfSize)")
     }
+
+    /// The size and its limit, as a sentence.
+    var excessOfSize: String { "It has \((approximateSize + 1_023) / 1_024) KiB, but the limit is \(PoolLimits.entryBytes / 1_024) KiB." }
 }
 
 extension PoolCommand {
+    /// The advice for a command that is too large.
+    fileprivate var cureOfSize: String {
+        switch self {
+        case .createMachine, .createTemplate, .machine(_, .changeDevice): "Shorten the configuration."
+        case .machine(_, .change(let change)) where change.configuration != nil: "Shorten the configuration."
+        case .machine(_, .putTag): "Shorten the value of the tag."
+        case .createRule, .rule: "Name fewer virtual machines or tags."
+        case .changeSettings: "Name fewer paths."
+        default: "Shorten the longest text or list in the request."
+        }
+    }
+
     /// An upper estimate of the size of the command's texts and lists, in bytes.
     fileprivate var textBytes: Int {
         switch self {

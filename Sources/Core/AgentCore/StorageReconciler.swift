@@ -47,7 +47,7 @@ struct StorageReconciler: Sendable {
     mutating func ended(_ attempt: StorageAttempt, _ result: StorageOperationResult, _ effects: inout [AgentEffect]) {
         guard works[attempt]?.result == nil else { return }
         works[attempt]?.result = result
-        if case .failed(let cause) = result { effects.append(.notice(.warning, "Storage task \(attempt.job): \(cause)")) }
+        if case .failed(let cause) = result { effects.append(.notice(.warning, "Storage task \(attempt.job) failed. \(cause)")) }
     }
 
     // MARK: One pass

@@ -69,10 +69,10 @@ extension Agent {
                 .notice(
                     isPlaced ? .error : .warning,
                     """
-                    Domain \(stray.domain) (\(name)) belongs to virtual machine \
-                    \(machine?.name.text ?? "number \(stray.machine)"), but was not started by the pool. Shut the domain down with `xl`. \
-                    Until then, the virtual machine \
-                    \(isPlaced ? "has two domains that use the same disks" : "cannot start").
+                    Virtual machine \(machine?.name.text ?? "number \(stray.machine)") runs on this server outside the pool's control, as \
+                    domain \(stray.domain) (\(name)). \
+                    \(isPlaced ? "The pool has its own copy, which uses the same disks" : "That domain blocks `ovm vm start`"). \
+                    Run `xl shutdown \(stray.domain)`.
                     """))
         }
         for domain in domains where domain.ownership?.pool == identity.pool && domain.state != .dying {
@@ -82,7 +82,7 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    Domain \(domain.domain) (\(domain.name)) belongs to virtual machine number \(machine), which was deleted. \
+                    Domain \(domain.domain) (\(domain.name)) belongs to a virtual machine that was deleted from the pool. \
                     The agent does not stop this domain. If nobody needs it, run `xl destroy \(domain.domain)`.
                     """))
         }

@@ -92,16 +92,16 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(operation.participle): it \(status.predicate)\(place). \
+            Virtual machine \(name) cannot be \(operation.participle), because it \(status.predicate)\(place). \
             \(remedy(for: operation, server))
             """)
     }
 
-    /// The words after the status.
+    /// The words after the status, without the last full stop.
     private func whereabouts(on server: ServerView) -> String {
-        if status == .error { return ", and its domain still exists on server \(server.name)" }
+        if status == .error { return ". Its domain still exists on server \(server.name)" }
         guard status == .unknown else { return " on server \(server.name)" }
-        return server.isHeard ? ", although server \(server.name) is reachable" : ", because server \(server.name) is unreachable"
+        return ". Server \(server.name) is " + (server.isHeard ? "reachable, but has not reported on the machine yet" : "unreachable")
     }
 
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {

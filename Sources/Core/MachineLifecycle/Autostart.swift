@@ -31,7 +31,7 @@ extension MachineStep {
         guard machine.awaitedStart?.isGivenUp == true else {
             return endPlacement(.off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will retry the start."))
         }
-        let reasons = failures.map { "On server \(servers[$0.server].name): \($0.cause)" }.joined(separator: " ")
+        let reasons = failures.map { "The pool tried server \(servers[$0.server].name). \($0.cause)" }.joined(separator: " ")
         endPlacement(
             .off(.failed), task: .failed, cause: PoolLimits.bounded("The automatic start failed \(failures.count) times. \(reasons)"))
     }

@@ -46,7 +46,7 @@ extension VirtualMachine {
             step.endTask(.failed, cause: cause)
         case .stop, .reboot, .pause, .unpause, .suspend:
             step.endTask(.failed, cause: cause)
-            if placement?.isConfirmed == true { step.explain("The \(action.noun) failed: \(cause)") }
+            if placement?.isConfirmed == true { step.explain("The \(action.noun) failed. \(cause)") }
         }
         return step
     }

@@ -42,7 +42,7 @@ extension VirtualMachine {
             step.note(
                 .machineCoreDumpFailed,
                 """
-                The memory of virtual machine \(name) could not be dumped on server \(step.server.name): \(cause) The domain will be \
+                The memory of virtual machine \(name) could not be dumped on server \(step.server.name). \(cause) The domain will be \
                 destroyed without a dump.
                 """)
         }

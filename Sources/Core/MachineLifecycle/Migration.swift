@@ -19,8 +19,8 @@ extension VirtualMachine {
             throw Refused(
                 .machineStateForbids,
                 """
-                Virtual machine \(name) cannot migrate: \(leftovers.count) earlier migrations have not been cleaned up yet. Start the \
-                agents on the servers that `ovm vm show \(name)` lists under "leftovers on", then try again.
+                Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. Start \
+                the agents on the servers that `ovm vm show \(name)` lists under "leftovers on", then try again.
                 """)
         }
     }
@@ -129,7 +129,7 @@ extension VirtualMachine {
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
         case nil: return failed("The migrated domain is missing on the target server.")
-        default: return failed("The migrated domain should be paused on the target server, but it is not.")
+        default: return failed("The target server received the domain, but the domain is not paused as expected.")
         }
     }
 
@@ -152,10 +152,10 @@ extension MachineStep {
         endTask(state, cause: cause)
         machine.placement?.domain = .halted
         let end = state == .cancelled ? "did not finish" : "failed"
-        note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) \(end): \(cause)")
+        note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) \(end). \(cause)")
         guard machine.status == .migrating else { return }
         // The guest may still be suspended for the last part of the transfer. Its server reports when it runs again.
-        explain("The machine is still on server \(server.name). The migration to server \(target) \(end): \(cause)", isNoted: false)
+        explain("The migration to server \(target) \(end), so the machine stays on server \(server.name). \(cause)", isNoted: false)
     }
 
     /// Marks the target's copy of the guest as a leftover, so that the target deletes it.

@@ -102,7 +102,7 @@ extension VirtualMachine {
         default: break
         }
         if let failure = attempts[.unsuspend]?.failure {
-            return (.vanished, "The suspend or migration failed, and the guest could not resume: \(failure)")
+            return (.vanished, "The suspend or migration failed, and the guest could not resume. \(failure)")
         }
         if case .reboot? = placement.order?.action { return (.requested, "The virtual machine was stopped for a reboot.") }
         if let end = placement.end {
@@ -113,7 +113,7 @@ extension VirtualMachine {
         }
         guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.sentence) }
         if let failure = attempts[.unpause]?.failure ?? attempts[.create]?.failure {
-            return (.startFailed, "The \(placement.image == nil ? "start" : "resume") failed: \(failure)")
+            return (.startFailed, "The \(placement.image == nil ? "start" : "resume") failed. \(failure)")
         }
         // The unmanaged domain appeared after the decision to start, and before the start.
         if let sighting = agent.sighting { return (.startFailed, "The virtual machine was not started, because \(sighting).") }

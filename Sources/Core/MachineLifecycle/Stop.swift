@@ -42,7 +42,7 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle): it is \(status.rawValue), and its saved memory would be lost. \
+            Virtual machine \(name) cannot be \(participle), because it is \(status.rawValue). Its saved memory would be lost. \
             \(advice), or discard the saved memory (`ovm vm stop \(name) --force`).
             """)
     }
@@ -52,7 +52,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        step.forget(image, failure.map { "Server \(name) could not delete the file: \($0)" } ?? "Server \(name) has deleted the file.")
+        step.forget(image, failure.map { "Server \(name) could not delete the file. \($0)" } ?? "Server \(name) has deleted the file.")
         return step
     }
 

@@ -13,7 +13,7 @@ extension VirtualMachine {
         }
         var step = MachineStep(self, servers)
         step.order(.suspend(image, isWhole: false), .suspend, task, doing: "saving the guest's memory", done: "suspended")
-        step.note(.machineSuspending, "Virtual machine \(name) will be suspended: its memory will be saved on \(image.words(servers)).")
+        step.note(.machineSuspending, "Virtual machine \(name) will be suspended. Its memory will be saved on \(image.words(servers)).")
         return step
     }
 

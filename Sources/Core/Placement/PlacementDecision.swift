@@ -177,7 +177,7 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The reason with its figures, as a text that follows a server's name.
     package var message: String {
         switch self {
-        case .seenOutside(let sighting): "cannot start the virtual machine a second time: \(sighting.words)"
+        case .seenOutside(let sighting): "cannot start the virtual machine a second time, because \(sighting.words)"
         case .notPreferred: "is not a preferred server of this virtual machine"
         case .leftOut: "was excluded"
         case .inMaintenance: "is in maintenance"
@@ -185,7 +185,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .stopped: "is unavailable, because its agent is stopped"
         case .joining: "is still joining the pool"
         case .dead: "was declared dead"
-        case .withoutRole: "does not hold the Virtual Machine Server role"
+        case .withoutRole: "does not have the role `vm`"
         case .imageNotReached(let image):
             image.root.map { "does not have the shared storage \($0), where the memory image is" }
                 ?? "cannot read the memory image, which is on the local disk of server \(image.name)"
@@ -196,8 +196,8 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .diskElsewhere(let path, let server): "does not have the disk \(path), which exists only on server \(server)"
         case .diskServerUnknown(let path): "may have a different disk at \(path), because the storage is not shared"
         case .diskInUse(let holder): "cannot open \(holder.path), which \(holder.words)"
-        case .volumeIncomplete(let volume, let defect): "cannot open the disk \(volume), which \(defect.words)"
-        case .repositoryNotSeen(let repository, let path): "does not see the repository \(repository), which contains \(path)"
+        case .volumeIncomplete(let volume, let defect): "cannot open the disk \"\(volume)\", which \(defect.words)"
+        case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
         case .storageNotSeen(let path): "has no storage that contains \(path)"
         case .storageNotMounted(let root): "has not mounted the shared storage \(root)"

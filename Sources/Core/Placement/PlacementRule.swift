@@ -77,7 +77,7 @@ package struct RuleConflict: Hashable, Sendable {
 
     /// The reason for refusing a server, as a text that follows its name.
     package var refusal: String {
-        let reason = rule.map { "(rule \($0))" } ?? "(placement rule)"
+        let reason = rule.map { "(rule \"\($0)\")" } ?? "(placement rule)"
         switch kind {
         case .antiAffinity:
             return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
@@ -90,7 +90,7 @@ package struct RuleConflict: Hashable, Sendable {
 
     /// The broken soft rule, as a text that follows a server's name.
     package var concession: String {
-        let rule = rule.map { "the soft rule \($0)" } ?? "a soft rule"
+        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft rule"
         switch kind {
         case .antiAffinity: return "breaks \(rule)" + (machines.map { ", because it hosts \($0)" } ?? "")
         case .affinity: return "breaks \(rule)" + (machinesWithPlace.map { ", because it does not host \($0)" } ?? "")

@@ -70,7 +70,7 @@ extension MachineDump {
     package var sentence: String {
         switch self {
         case .made(let path): "The guest's memory was dumped to \(path) on its server."
-        case .failed(let cause): "The guest's memory could not be dumped: \(cause)"
+        case .failed(let cause): "The guest's memory could not be dumped. \(cause)"
         }
     }
 }

@@ -26,7 +26,7 @@ package enum VolumeKind: String, Hashable, Sendable, CaseIterable {
     case disk
     /// A disk of a template. No machine writes to it.
     case templateDisk = "template-disk"
-    /// A CD image.
+    /// An ISO file.
     case iso
     /// An uploaded disk image or OVA file of another format. Volumes are imported from it.
     case package
@@ -70,7 +70,7 @@ package enum VolumeState: Hashable, Sendable {
     }
 }
 
-/// A disk, a CD image or another file of the pool's storage.
+/// A disk, an ISO file or another file of the pool's storage.
 package struct Volume: Hashable, Sendable {
     package let id: VolumeID
     package var name: VolumeName
@@ -87,9 +87,9 @@ package struct Volume: Hashable, Sendable {
     package var contents: PackageContents?
     package var owner: AccountID?
     package var group: GroupID?
-    /// Whether all accounts may use it. A manager approves CD images and templates. Disks are never approved.
+    /// Whether all accounts may use it. A manager approves ISO files and templates. Disks are never approved.
     package var isApproved: Bool
-    /// Whether it is a CD image with the settings for the first boot of a machine. It is deleted with the disks of the machine.
+    /// Whether it is an ISO file with the settings for the first boot of a machine. It is deleted with the disks of the machine.
     package let isFirstBoot: Bool
     /// The space of the repository that its job may still take. No other job may use it.
     package var reserved: Mebibytes
@@ -132,7 +132,7 @@ package enum VolumeOrigin: Hashable, Sendable {
     case download(url: String, SHA256Digest?)
     /// A disk image within an uploaded package. `member` is its name in `PackageContents`.
     case imported(from: VolumeReference, member: String)
-    /// A CD image with the settings for the first boot.
+    /// An ISO file with the settings for the first boot.
     case firstBoot(FirstBoot)
     /// A file that is in the repository already.
     case adopted(file: String)

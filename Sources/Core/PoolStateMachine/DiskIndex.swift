@@ -2,7 +2,7 @@ import PoolModel
 
 /// The machines that have a disk, by its path. With this index a start checks only these machines, however many the pool has.
 struct DiskIndex: Equatable, Sendable {
-    /// Readers and writers are separate: a CD image can have thousands of readers, and another reader need not check them.
+    /// Readers and writers are separate: an ISO file can have thousands of readers, and another reader need not check them.
     private var readers: [String: [VirtualMachineID: Set<DiskAccess>]] = [:]
     private var writers: [String: [VirtualMachineID: Set<DiskAccess>]] = [:]
 

@@ -61,21 +61,25 @@ extension PoolState {
         } else {
             try change(
                 changed, .accountTokenAdded,
-                "Account \(account.name) has a new token (number \(appliedIndex), role \(new.scope.word)).", entry)
+                "Account \(account.name) has a new token with the number \(appliedIndex) and the role \(new.scope.word).", entry)
         }
     }
 
     mutating func removeToken(_ number: LogIndex, of account: Account, _ entry: PoolEntry) throws(Refused) {
         guard let token = account.tokens.first(where: { $0.number == number }) else {
             throw Refused(
-                .tokenNotFound, "Account \(account.name) has no token \(number). List its tokens: `ovm account token ls \(account.name)`.")
+                .tokenNotFound,
+                """
+                Account \(account.name) has no token with the number \(number). List its tokens: `ovm account token ls \(account.name)`.
+                """)
         }
         var changed = account
         changed.tokens.removeAll { $0.number == number }
         if token.isSession {
             try change(changed, .accountLoggedOut, "A login session of account \(account.name) has ended.", entry)
         } else {
-            try change(changed, .accountTokenRemoved, "Token \(number) of account \(account.name) was removed.", entry)
+            try change(
+                changed, .accountTokenRemoved, "The token with the number \(number) was removed from account \(account.name).", entry)
         }
     }
 

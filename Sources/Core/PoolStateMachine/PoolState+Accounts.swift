@@ -14,7 +14,7 @@ extension PoolState {
 
     private func check(_ definition: AccountDefinition) throws(Refused) {
         guard NameRule.accepts(definition.name, longest: 64) else {
-            throw Refused(.invalidValue, "This account name is not allowed. Use 1 to 64 characters of [A-Za-z0-9._-].")
+            throw Refused(.invalidValue, "This account name is not allowed. Use 1 to 64 letters, digits, dots, hyphens or underscores.")
         }
         guard account(named: definition.name) == nil else {
             throw Refused(
@@ -170,7 +170,7 @@ extension PoolState {
     }
 
     /// Rounds down to the largest unit of which there are at least two.
-    private static func words(forLifetime milliseconds: Int64) -> String {
+    static func words(forLifetime milliseconds: Int64) -> String {
         let seconds = milliseconds / 1_000
         return switch seconds {
         case (2 * 86_400)...: "\(seconds / 86_400) days"

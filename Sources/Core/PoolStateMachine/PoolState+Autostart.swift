@@ -38,12 +38,12 @@ extension PoolState {
                 return "\(excess.cause) Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
             }
             let reasons = Self.reasons(shown(decision, to: sight))
-            return "No server can take the virtual machine now: \(reasons). `ovm vm explain \(machine.name)` shows all servers."
+            return "No server can take the virtual machine now. \(reasons)`ovm vm explain \(machine.name)` shows all servers."
         case .busy: return "The pool is starting other virtual machines first."
         case .ready: break
         }
         if let failure = awaited.failures.last {
-            return "The last start failed, and the pool will try again. Error on server \(directory[failure.server].name): \(failure.cause)"
+            return "The pool last tried server \(directory[failure.server].name), and will try again. \(failure.cause)"
         }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else { return "The virtual machine starts in a moment." }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
@@ -64,13 +64,13 @@ extension PoolState {
         let sizes = activeServers.filter { $0.roles.contains(.virtualMachine) && $0.death == nil }.compactMap(\.facts)
         guard let memory = sizes.map(\.capacity).max(), let processors = sizes.map(\.processors).max() else { return nil }
         if needs.memory > memory {
-            let cause = "No server is large enough: the machine needs \(needs.memory) of memory, but the largest server has \(memory)."
+            let cause = "The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory)."
             return (cause, "--memory \(memory.count)M")
         }
         let virtualCPUs = processors * settings.overcommitRatio
         guard needs.virtualCPUs > virtualCPUs else { return nil }
-        let room = "the largest server has room for \(virtualCPUs)"
-        return ("No server is large enough: the machine needs \(needs.virtualCPUs) virtual CPUs, but \(room).", "--vcpus \(virtualCPUs)")
+        let room = "the largest server has room for only \(virtualCPUs)"
+        return ("The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but \(room).", "--vcpus \(virtualCPUs)")
     }
 
     /// Refuses a new machine that should start by itself, and never could.
@@ -87,21 +87,21 @@ extension PoolState {
             switch volume.state {
             case .ready, .resizing: continue
             case .making(let task):
-                return "The virtual machine starts when its disk \(volume.name) is complete. `ovm task watch \(task)` shows the progress."
-            case .deleting: return "Disk \(volume.name) of the virtual machine is being deleted."
-            case .failed(let cause): return "Disk \(volume.name) of the virtual machine could not be created. \(cause)"
+                return "The virtual machine starts when its \(volume.mention) is complete. `ovm task watch \(task)` shows the progress."
+            case .deleting: return "\(volume.subject) of the virtual machine is being deleted."
+            case .failed(let cause): return "\(volume.subject) of the virtual machine could not be created. \(cause)"
             }
         }
         return nil
     }
 
-    /// The reasons of the first three servers.
+    /// The reasons of the first three servers, as sentences. A space follows each.
     private static func reasons(_ decision: PlacementDecision) -> String {
         let all = decision.verdicts.compactMap { verdict -> String? in
             guard case .refused(let refusal) = verdict.finding else { return nil }
-            return "\(verdict.name) \(refusal.message)"
+            return "Server \(verdict.name) \(refusal.message). "
         }
-        return all.prefix(3).joined(separator: "; ") + (all.count > 3 ? "; and \(all.count - 3) more" : "")
+        return all.prefix(3).joined()
     }
 
     // MARK: Starting
@@ -146,7 +146,9 @@ extension PoolState {
 
     func check(_ autostart: AutostartSettings) throws(Refused) {
         guard PoolLimits.startOrders.contains(autostart.order) else {
-            throw Refused(.invalidValue, "The start order \(autostart.order) is out of range. Choose 0 (first) to 9.")
+            throw Refused(
+                .invalidValue,
+                "The start order must be from 0 (first) to 9, but the request has \(autostart.order). Choose an order in this range.")
         }
         let (delay, longest) = (autostart.delay.components, PoolLimits.startDelaySeconds.upperBound)
         guard delay.attoseconds == 0, (0...longest).contains(Int(clamping: delay.seconds)) else {
@@ -165,10 +167,10 @@ extension PoolState {
 }
 
 extension AutostartSettings {
-    /// The settings within a sentence.
+    /// The settings as a sentence about their machine.
     var words: String {
-        guard isOn else { return "automatic start off" }
-        let pause = delay > .zero ? ", start delay \(delay.components.seconds) s" : ""
-        return "automatic start on (start order \(order)\(pause))"
+        guard isOn else { return "Its automatic start is now off." }
+        let pause = delay > .zero ? " and a start delay of \(delay.components.seconds) s" : ""
+        return "Its automatic start is now on, with start order \(order)\(pause)."
     }
 }

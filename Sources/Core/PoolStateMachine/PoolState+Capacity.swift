@@ -21,13 +21,15 @@ extension PoolState {
         if missing > .zero {
             consequence = """
                  Its virtual machines need \(reserved.memory), which is \(missing) more than is available. They keep running, but no \
-                others can start on the server until memory is free. Number of virtual machines on the server: \(reserved.machines).
+                others can start on the server until memory is free.
                 """
         } else if former > .zero {
             consequence = " The server has enough memory again for its virtual machines, which need \(reserved.memory)."
         }
         if let time = facts.slowWriteTime {
-            consequence += " The disk that holds the agent's data directory is slow: a write takes \(time.wholeNanoseconds / 1_000_000) ms."
+            let milliseconds = time.wholeNanoseconds / 1_000_000
+            let duration = milliseconds < 10_000 ? "\(milliseconds) ms" : "\(milliseconds / 1_000) s"
+            consequence += " The disk that holds the agent's data directory is slow. A write takes \(duration)."
         }
         note(
             entry, .server, server.name.text, .serverFacts,

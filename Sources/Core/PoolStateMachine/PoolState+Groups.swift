@@ -10,7 +10,7 @@ extension PoolState {
         groups[id] = AccountGroup(id: id, name: definition.name, quota: definition.quota)
         note(
             entry, .group, definition.name.text, .groupCreated,
-            "Group \(definition.name) was created. Quota: \(Self.sentence(of: definition.quota)).")
+            "Group \"\(definition.name)\" was created. It \(Self.sentence(of: definition.quota, "has", "may use")).")
         return .group(id)
     }
 
@@ -18,7 +18,7 @@ extension PoolState {
         guard group(named: name) == nil else {
             throw Refused(
                 .groupNameTaken,
-                "There is already a group named \(name). Choose another name, or look at that group: `ovm group show \(name)`.")
+                "There is already a group named \"\(name)\". Choose another name, or look at that group: `ovm group show \(name)`.")
         }
     }
 
@@ -32,18 +32,21 @@ extension PoolState {
             group.name = name
             // The event is added under both names, because people search for either.
             for object in [former.name, name] {
-                note(entry, .group, object.text, .groupChanged, "Group \(former.name) was renamed to \(name).")
+                note(entry, .group, object.text, .groupChanged, "Group \"\(former.name)\" was renamed to \"\(name)\".")
             }
         case .setQuota(let quota):
             guard quota != former.quota else { return .none }
             group.quota = quota
             note(
                 entry, .group, group.name.text, .groupChanged,
-                "Group \(group.name) has a new quota: \(Self.sentence(of: quota)). Previous quota: \(Self.sentence(of: former.quota)).")
+                """
+                Group "\(group.name)" \(Self.sentence(of: quota, "now has", "may now use")). Before, it \
+                \(Self.sentence(of: former.quota, "had", "could use")).
+                """)
         case .delete:
             try requireEmpty(group)
             groups[id] = nil
-            note(entry, .group, group.name.text, .groupDeleted, "Group \(group.name) was deleted.")
+            note(entry, .group, group.name.text, .groupDeleted, "Group \"\(group.name)\" was deleted.")
             return .none
         }
         group.changedAt = appliedIndex
@@ -54,7 +57,7 @@ extension PoolState {
     private func requireEmpty(_ group: AccountGroup) throws(Refused) {
         func refusal(_ kind: String, _ first: String, _ count: Int, _ cure: String) -> Refused {
             let names = count > 1 ? "\(first) and \(count - 1) more" : first
-            return Refused(.groupInUse, "Group \(group.name) still has \(kind): \(names). \(cure)")
+            return Refused(.groupInUse, "Group \"\(group.name)\" still has \(kind): \(names). \(cure)")
         }
         let owned = machines.of(group.id)
         if let machine = owned.first.flatMap({ machines[$0]?.name.text }) {
@@ -63,10 +66,10 @@ extension PoolState {
         }
         let count = volumes.count(of: group.id)
         if count > 0, let volume = volumes.values.filter({ $0.group == group.id }).map(\.name).min() {
-            throw refusal("volumes", volume.text, count, "Delete them first: `ovm disk rm \(volume)`.")
+            throw refusal("disks or ISO files", "\"\(volume)\"", count, "Delete them first: `ovm disk rm \(volume)`.")
         }
         if let template = templates.values.filter({ $0.group == group.id }).map(\.name).min() {
-            throw refusal("templates", template.text, 1, "Delete them first: `ovm template rm \(template)`.")
+            throw refusal("templates", "\"\(template)\"", 1, "Delete them first: `ovm template rm \(template)`.")
         }
         let members = members(of: group.id)
         if let member = members.first?.name {
@@ -92,22 +95,28 @@ extension PoolState {
 
     func checkCount(of groups: [some Any]) throws(Refused) {
         guard groups.count > PoolLimits.groupsPerAccount else { return }
-        throw Refused(.invalidValue, "An account can be in at most \(PoolLimits.groupsPerAccount) groups. Choose fewer groups.")
+        throw Refused(
+            .invalidValue,
+            """
+            An account can be in at most \(PoolLimits.groupsPerAccount) groups, but this one would be in \(groups.count). Choose fewer \
+            groups.
+            """)
     }
 
     /// The names of groups, as a list for people.
-    func names(of ids: [GroupID]) -> String { ids.compactMap { groups[$0]?.name.text }.joined(separator: ", ") }
+    func names(of ids: [GroupID]) -> String { ids.compactMap { groups[$0] }.map { "\"\($0.name)\"" }.joined(separator: ", ") }
 
     /// Returns ` VERB group NAMES`, or nothing without names.
     static func words(for names: String, _ verb: String) -> String {
         names.isEmpty ? "" : " \(verb) \(names.contains(where: { $0 == "," }) ? "the groups" : "group") \(names)"
     }
 
-    private static func sentence(of quota: GroupQuota) -> String {
+    /// Describes a quota, as a text that follows the group's name.
+    private static func sentence(of quota: GroupQuota, _ has: String, _ mayUse: String) -> String {
         let limits = [
-            quota.memory.map { "at most \($0) of memory" }, quota.virtualCPUs.map { "at most \($0) virtual CPUs" },
-            quota.disk.map { "at most \($0) of disk space" },
+            quota.memory.map { "\($0) of memory" }, quota.virtualCPUs.map { "\($0) virtual CPUs" },
+            quota.disk.map { "\($0) of disk space" },
         ].compactMap(\.self)
-        return limits.isEmpty ? "no limits" : limits.joined(separator: " and ")
+        return limits.isEmpty ? "\(has) no quota" : "\(mayUse) at most \(enumeration(limits))"
     }
 }

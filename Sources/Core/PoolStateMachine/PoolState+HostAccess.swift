@@ -57,12 +57,11 @@ extension PoolState {
         for disk in disks {
             guard let volume = volumes.at(disk.path) else { continue }
             guard volume.kind == .disk || !disk.access.isWritten else {
-                let kind = volume.kind == .iso ? "a CD image" : volume.kind == .package ? "an uploaded package" : "a disk of a template"
                 throw Refused(
                     .volumeStateForbids,
                     """
-                    Volume \(volume.name) is read-only, because it is \(kind). Set the \
-                    access of the disk to r (read-only), or use a copy of the volume.
+                    \(volume.subject) is read-only. Set its access mode in the vm.cfg to r, or use a disk that the virtual machine may \
+                    write to.
                     """)
             }
             switch volume.state {

@@ -197,9 +197,9 @@ extension PoolState {
         throw Refused(
             .noServerFits,
             """
-            Server \(server.name) has no room for this change. Its virtual machines would need \(reserved.memory) of memory (limit: \
-            \(facts.capacity)) and \(reserved.virtualCPUs) virtual CPUs (limit: \(processors)). Choose less memory or \
-            fewer CPUs, or stop another virtual machine on that server.
+            Server \(server.name) has no room for this change. Its virtual machines would need \(reserved.memory) of memory and \
+            \(reserved.virtualCPUs) virtual CPUs, but the limits are \(facts.capacity) and \(processors) virtual CPUs. Choose less memory \
+            or fewer CPUs, or stop another virtual machine on that server.
             """)
     }
 

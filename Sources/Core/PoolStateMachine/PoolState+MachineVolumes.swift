@@ -14,23 +14,22 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The configuration does not contain \(PoolLimits.bounded(path)), the path of the new volume \(volume.name). Add a disk \
-                    with this path to the configuration.
+                    The configuration does not contain \(PoolLimits.bounded(path)), the path of the new \(volume.mention). Add a disk with \
+                    this path to the configuration.
                     """)
             }
             guard volume.kind == .disk || volume.kind == .iso && !disk.access.isWritten else {
                 throw Refused(
                     .invalidValue,
                     """
-                    The virtual machine cannot write to its new volume \(volume.name), because the volume is of kind \
-                    \(volume.kind.rawValue). Create a volume of kind disk instead.
+                    The virtual machine cannot write to its new \(volume.mention). Set its `kind` to `disk`.
                     """)
             }
         }
         return plan
     }
 
-    /// The volumes that belong to one machine alone: its disks, and the CD image with its settings for the first boot.
+    /// The volumes that belong to one machine alone: its disks, and the ISO file with its settings for the first boot.
     func ownDisks(of machine: VirtualMachine) -> [Volume] {
         volumes(of: machine).filter { volume in
             // The account may have been revoked. The machine has no owner then.

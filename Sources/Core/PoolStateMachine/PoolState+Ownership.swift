@@ -14,7 +14,7 @@ extension PoolState {
             .invalidValue,
             """
             Account \(account.name) is in several groups: \(names(of: account.groups)). Choose one of them, for example with \
-            `--group \(names(of: [first]))`.
+            `--group \(groups[first]?.name.text ?? "GROUP")`.
             """)
     }
 
@@ -32,7 +32,7 @@ extension PoolState {
         if let group {
             let target = try existingGroup(group)
             changed.group = target.id
-            if changed.group != machine.group { news.append("to group \(target.name)") }
+            if changed.group != machine.group { news.append("to group \"\(target.name)\"") }
         }
         guard !news.isEmpty else { return .none }
         if changed.group != machine.group, machine.usesQuota { try checkQuota(of: changed, needing: machine.reserved) }
@@ -76,8 +76,8 @@ extension PoolState {
             Refused(
                 .quotaExceeded,
                 """
-                Group \(group.name) has a quota of \(limit). Its running virtual machines use \(used), and virtual machine \(machine.name) \
-                needs \(needed). Stop another virtual machine of the group, or ask an administrator for a larger quota: \
+                Group "\(group.name)" has a quota of \(limit). Its running virtual machines use \(used), and virtual machine \
+                \(machine.name) needs \(needed). Stop another virtual machine of the group, or ask an administrator for a larger quota: \
                 `ovm group set \(group.name) \(option)`.
                 """)
         }

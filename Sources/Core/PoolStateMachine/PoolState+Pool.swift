@@ -4,7 +4,9 @@ extension PoolState {
     mutating func createPool(_ foundation: PoolFoundation, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard pool == nil else { throw Refused(.poolExists, "The pool already exists. Nothing needs to be done.") }
         guard NameRule.accepts(foundation.name, longest: 63), NameRule.accepts(foundation.account.name, longest: 64) else {
-            throw Refused(.invalidValue, "The name of the pool or the account is not allowed. Use 1 to 63 characters of [A-Za-z0-9._-].")
+            throw Refused(
+                .invalidValue,
+                "The name of the pool or the account is not allowed. Use 1 to 63 letters, digits, dots, hyphens or underscores.")
         }
         guard foundation.account.role == .administrator, foundation.account.lifetimeMilliseconds == nil else {
             throw Refused(
@@ -13,7 +15,7 @@ extension PoolState {
         pool = PoolSummary(pool: foundation.pool, name: foundation.name, authority: foundation.authority)
         let server = add(foundation.founder)
         store(newAccount(foundation.account, groups: []))
-        note(entry, .pool, foundation.name, .poolCreated, "Pool \(foundation.name) was created on server \(foundation.founder.name).")
+        note(entry, .pool, foundation.name, .poolCreated, "Pool \"\(foundation.name)\" was created on server \(foundation.founder.name).")
         return .server(server)
     }
 
@@ -42,8 +44,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .poolRecovered,
             """
-            The pool was recovered from the data of server \(servers[survivor]?.name.text ?? "\(survivor)"). Servers left out: \
-            \(told). Changes that were stored only on those servers are lost.
+            The pool was recovered from the data of server \(servers[survivor]?.name.text ?? "\(survivor)"). These servers are no longer \
+            in the pool: \(told). Changes that were stored only on those servers are lost.
             """)
         for server in left {
             servers[server.id]?.leaveOut()
@@ -128,10 +130,12 @@ extension PoolState {
         try checkSharedPaths(change)
         try checkReleasedPaths(change)
         if let ratio = change.overcommitRatio, !PoolLimits.overcommitRatio.contains(ratio) {
-            throw Refused(.invalidValue, "An overcommit ratio of \(ratio) is out of range. Choose 1 to 64.")
+            throw Refused(
+                .invalidValue, "The CPU overcommit ratio must be from 1 to 64, but the request has \(ratio). Choose a ratio in this range.")
         }
         if let limit = change.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw Refused(.invalidValue, "The limit of voting servers cannot be \(limit). Choose 1, 3, 5 or 7.")
+            throw Refused(
+                .invalidValue, "The limit of voting servers must be 1, 3, 5 or 7, but the request has \(limit). Choose one of these.")
         }
         if let time = change.voterReplacement {
             let seconds = time.components.seconds
@@ -139,8 +143,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The delay before an unreachable voting server is replaced cannot be \(time). Choose a delay from 10 seconds to 30 \
-                    days, in whole seconds.
+                    The delay before an unreachable voting server is replaced must be from 10 seconds to 30 days. Choose a delay in this \
+                    range, in whole seconds.
                     """)
             }
         }

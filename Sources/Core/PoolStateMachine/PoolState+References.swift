@@ -16,7 +16,7 @@ extension PoolState {
         case .numbered(let id): return id
         case .named(let name):
             guard let server = server(named: name) else {
-                throw Refused(.serverNotFound, "There is no server \(name) in the pool. List the servers to see their names.")
+                throw Refused(.serverNotFound, "There is no server \(name) in the pool. `ovm server ls` lists the servers.")
             }
             return server.id
         }
@@ -52,34 +52,36 @@ extension PoolState {
 
     static func notFound(_ reference: MachineReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.machineNotFound, "There is no such virtual machine. List the virtual machines to see their names.")
+            return Refused(.machineNotFound, "The requested virtual machine does not exist. `ovm vm ls` lists the virtual machines.")
         }
-        return Refused(.machineNotFound, "There is no virtual machine \(name). List the virtual machines to see their names.")
+        return Refused(.machineNotFound, "There is no virtual machine \(name). `ovm vm ls` lists the virtual machines.")
     }
 
     static func notFound(_ reference: RuleReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.ruleNotFound, "There is no such rule. List the rules to see their names.")
+            return Refused(.ruleNotFound, "The requested rule does not exist. `ovm rule ls` lists the rules.")
         }
-        return Refused(.ruleNotFound, "There is no rule \(name). List the rules to see their names.")
+        return Refused(.ruleNotFound, "There is no rule \"\(name)\". `ovm rule ls` lists the rules.")
     }
 
     static func notFound(_ reference: AccountReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.accountNotFound, "There is no such account. List the accounts to see their names.")
+            return Refused(.accountNotFound, "The requested account does not exist. `ovm account ls` lists the accounts.")
         }
-        return Refused(.accountNotFound, "There is no account \(name.prefix(64)). List the accounts to see their names.")
+        return Refused(.accountNotFound, "There is no account \(name.prefix(64)). `ovm account ls` lists the accounts.")
     }
 
     static func notFound(_ reference: GroupReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.groupNotFound, "There is no such group. List the groups to see their names.")
+            return Refused(.groupNotFound, "The requested group does not exist. `ovm group ls` lists the groups.")
         }
-        return Refused(.groupNotFound, "There is no group \(name). List the groups to see their names.")
+        return Refused(.groupNotFound, "There is no group \"\(name)\". `ovm group ls` lists the groups.")
     }
 
     static func notFound(_ task: TaskID) -> Refused {
-        Refused(.taskNotFound, "There is no task \(task). List the tasks; only the newest \(PoolLimits.tasks) are kept.")
+        Refused(
+            .taskNotFound,
+            "There is no task \(task). The pool keeps only the newest \(PoolLimits.tasks) tasks, and `ovm task ls` lists them.")
     }
 
     // MARK: Looking

@@ -44,7 +44,7 @@ extension PoolState {
 
     func existing(_ reference: RepositoryReference) throws(Refused) -> Repository {
         guard let repository = repository(reference) else {
-            let name = if case .named(let name) = reference { "repository \(name)" } else { "such repository" }
+            let name = if case .named(let name) = reference { "repository \"\(name)\"" } else { "repository with this number" }
             throw Refused(.repositoryNotFound, "There is no \(name). `ovm storage ls` lists the repositories.")
         }
         return repository
@@ -70,7 +70,7 @@ extension PoolState {
         store(Repository(id: id, name: definition.name, place: definition.place, job: newTask))
         note(
             entry, .repository, definition.name.text, .repositoryAdded,
-            "Repository \(definition.name) is being added in \(definition.place.words).")
+            "Repository \"\(definition.name)\" is being added in \(definition.place.words).")
         return beginJob(
             .prepareRepository, about: .repository(id), named: definition.name.text, nil, [.prepare(id)], onlyServer: server?.id, entry)
     }
@@ -79,7 +79,9 @@ extension PoolState {
         guard repository(.named(name)) == nil else {
             throw Refused(
                 .repositoryNameTaken,
-                "There is already a repository named \(name). Choose another name, or look at that repository: `ovm storage show \(name)`.")
+                """
+                There is already a repository named "\(name)". Choose another name, or look at that repository: `ovm storage show \(name)`.
+                """)
         }
     }
 
@@ -103,7 +105,7 @@ extension PoolState {
             else {
                 throw Refused(
                     .invalidValue,
-                    "The folder \(location) contains operating system files. Choose a folder that is only for volumes.")
+                    "The folder \(location) contains operating system files. Choose a folder that is only for the pool's disks.")
             }
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)
@@ -127,14 +129,14 @@ extension PoolState {
         let identity = findings.identity ?? repository.place.identity
         if let other = repositories.values.first(where: { $0.id != id && $0.place.identity == identity }) {
             let cause =
-                "This storage is already in the pool as repository \(other.name). `ovm storage show \(other.name)` shows the details."
+                "This storage is already in the pool as repository \"\(other.name)\". `ovm storage show \(other.name)` shows the details."
             unprepared(id, cause, entry)
             return cause
         }
         repository.place = RepositoryPlace(kind: repository.place.kind, location: repository.place.location, identity: identity)
         repository.job = nil
         store(repository)
-        note(entry, .repository, repository.name.text, .repositoryReady, "Repository \(repository.name) is ready.")
+        note(entry, .repository, repository.name.text, .repositoryReady, "Repository \"\(repository.name)\" is ready.")
         return nil
     }
 
@@ -142,7 +144,7 @@ extension PoolState {
     mutating func unprepared(_ id: RepositoryID, _ cause: String, _ entry: PoolEntry) {
         guard let repository = repositories[id] else { return }
         storage.change { $0.repositories[id] = nil }
-        note(entry, .repository, repository.name.text, .repositoryRemoved, "Repository \(repository.name) was not added. \(cause)")
+        note(entry, .repository, repository.name.text, .repositoryRemoved, "Repository \"\(repository.name)\" was not added. \(cause)")
     }
 
     // MARK: Changing
@@ -160,7 +162,7 @@ extension PoolState {
             store(repository)
             // The event is added under both names, because people search for either.
             for object in [former, name] {
-                note(entry, .repository, object.text, .repositoryChanged, "Repository \(former) was renamed to \(name).")
+                note(entry, .repository, object.text, .repositoryChanged, "Repository \"\(former)\" was renamed to \"\(name)\".")
             }
         case .remove: try remove(repository, entry)
         }
@@ -170,23 +172,25 @@ extension PoolState {
     /// Removes a repository with all its volumes from the state. The files stay.
     private mutating func remove(_ repository: Repository, _ entry: PoolEntry) throws(Refused) {
         func refusal(_ reason: String, _ cure: String) -> Refused {
-            Refused(.repositoryInUse, "Repository \(repository.name) is in use: \(reason). \(cure)")
+            Refused(.repositoryInUse, "Repository \"\(repository.name)\" cannot be removed, because \(reason). \(cure)")
         }
         let jobs = jobs(on: repository.id)
         if let job = jobs.first(where: { $0.server != nil }) {
-            throw refusal("task \(job.id) is using the storage", "Wait until the task has ended: `ovm task watch \(job.id)`.")
+            throw refusal("task \(job.id) is using it", "Wait until the task has ended: `ovm task watch \(job.id)`.")
         }
         let user = machines.values.filter { has($0, volumeOf: repository.id) }.map(\.name).min()
-        if let user { throw refusal("virtual machine \(user) has a disk there", "Delete the virtual machine, or detach the disk.") }
+        if let user { throw refusal("virtual machine \(user) has a disk in it", "Delete the virtual machine, or detach the disk.") }
         let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
-        if let template { throw refusal("template \(template) has a disk there", "Delete the template: `ovm template rm \(template)`.") }
+        if let template {
+            throw refusal("template \"\(template)\" has a disk in it", "Delete the template: `ovm template rm \(template)`.")
+        }
         // No server can do these jobs. They must not keep a lost repository in the pool.
-        for job in jobs { giveUp(job, "Repository \(repository.name) was removed from the pool before the task was done.", entry) }
+        for job in jobs { giveUp(job, "Repository \"\(repository.name)\" was removed from the pool before the task was done.", entry) }
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         storage.change { $0.repositories[repository.id] = nil }
         note(
             entry, .repository, repository.name.text, .repositoryRemoved,
-            "Repository \(repository.name) was removed from the pool. Its files were kept.")
+            "Repository \"\(repository.name)\" was removed from the pool. Its files were kept.")
     }
 
     private func has(_ machine: VirtualMachine, volumeOf repository: RepositoryID) -> Bool {
@@ -221,8 +225,8 @@ extension PoolState {
             let state = "is \(space.usedPercent) % full (\(space.free) free)."
             let text =
                 present[repository.id] == nil
-                ? "has enough space again. It \(state)" : "\(state) Delete unused disks, CD images or templates, or add storage."
-            note(entry, .repository, repository.name.text, .repositoryFilling, "Repository \(repository.name) \(text)")
+                ? "has enough space again. It \(state)" : "\(state) Delete unused disks, ISO files or templates, or add storage."
+            note(entry, .repository, repository.name.text, .repositoryFilling, "Repository \"\(repository.name)\" \(text)")
         }
     }
 }

@@ -16,7 +16,7 @@ extension PoolState {
 
     func activeServer(_ id: ServerID) throws(Refused) -> Server {
         guard let server = servers[id], !server.isRemoved else {
-            throw Refused(.serverNotFound, "There is no server \(id) in the pool. List the servers to see their numbers.")
+            throw Refused(.serverNotFound, "The pool has no server with the number \(id). `ovm server ls` lists the servers.")
         }
         return server
     }
@@ -84,8 +84,8 @@ extension PoolState {
             note(
                 entry, .server, server.name.text, .serverHardwareBound,
                 """
-                The pool recorded the hardware UUID of server \(server.name) (\(hardware)). The server's agent can now connect only from \
-                this hardware.
+                Server \(server.name) is now registered with its hardware (UUID \(hardware)). The pool will reject a copy of the server \
+                that runs on other hardware.
                 """)
         }
         // A new boot proves that all domains of the former boot are gone.
@@ -106,7 +106,7 @@ extension PoolState {
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .sessionReleased,
-            "The agent of server \(server.name) was stopped; its virtual machines keep running.")
+            "The agent of server \(server.name) was stopped. The server's virtual machines keep running.")
         for machine in machines(on: id).compactMap({ machines[$0] }) { commit(machine.taskInterrupted(directory), entry) }
         moveJobs(from: id, entry)
         return .none
@@ -178,7 +178,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The names of the server's network cards, bridges and storage roots take \(facts.listedBytes) bytes; the limit is \
+                The names of the server's network cards, bridges and storage roots take \(facts.listedBytes) bytes, but the limit is \
                 \(PoolLimits.factsBytes). Remove some of them on the server, or shorten their names.
                 """)
         }
@@ -238,7 +238,7 @@ extension PoolState {
         let names = machines(on: server).compactMap { machines[$0]?.name }.sorted().map(\.text)
         guard !names.isEmpty else { return "No virtual machine is left on the server." }
         let rest = names.count > 10 ? " and \(names.count - 10) more" : ""
-        return "Virtual machines still on the server: \(names.prefix(10).joined(separator: ", "))\(rest)."
+        return "These virtual machines are still on the server: \(names.prefix(10).joined(separator: ", "))\(rest)."
     }
 
     mutating func remove(_ id: ServerID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -318,16 +318,19 @@ extension PoolState {
             createdBy: entry.principal.description)
         note(
             entry, .token, id.description, .tokenCreated,
-            "Join token \(id) was created. The server that joins with it gets these roles: \(token.roles.words.joined(separator: ", ")).")
+            """
+            A join token with the ID \(id) was created. The server that joins with it gets the \
+            \(token.roles.words.count == 1 ? "role" : "roles") \(Self.enumeration(token.roles.words)).
+            """)
         return .token(id)
     }
 
     mutating func revokeToken(_ id: TokenID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard tokens[id] != nil else {
-            throw Refused(.tokenNotFound, "There is no join token \(id). List the tokens to see their numbers.")
+            throw Refused(.tokenNotFound, "There is no join token with the ID \(id). `ovm pool token ls` lists the join tokens.")
         }
         tokens[id] = nil
-        note(entry, .token, id.description, .tokenRevoked, "Join token \(id) was revoked.")
+        note(entry, .token, id.description, .tokenRevoked, "The join token with the ID \(id) was revoked. No server can join with it now.")
         return .none
     }
 

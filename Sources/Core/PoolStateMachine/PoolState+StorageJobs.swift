@@ -92,10 +92,10 @@ extension PoolState {
         let object: String
         let deed: String
         switch job.subject {
-        case .prepare(let id): (deed, object) = ("is preparing", "repository \(repositories[id]?.name.text ?? "\(id)")")
-        case .make(let id, _): (deed, object) = ("is creating", "volume \(volumes[id]?.name.text ?? "\(id)")")
-        case .resize(let id, _): (deed, object) = ("is resizing", "volume \(volumes[id]?.name.text ?? "\(id)")")
-        case .delete(let id): (deed, object) = ("is deleting", "volume \(volumes[id]?.name.text ?? "\(id)")")
+        case .prepare(let id): (deed, object) = ("is preparing", "repository \"\(repositories[id]?.name.text ?? "\(id)")\"")
+        case .make(let id, _): (deed, object) = ("is creating", volumes[id]?.mention ?? "a disk")
+        case .resize(let id, _): (deed, object) = ("is resizing", volumes[id]?.mention ?? "a disk")
+        case .delete(let id): (deed, object) = ("is deleting", volumes[id]?.mention ?? "a disk")
         }
         if let server {
             guard !server.isReachable else { return "Server \(server.name) \(deed) \(object)." }
@@ -109,7 +109,7 @@ extension PoolState {
         guard case .prepare = job.subject else {
             return """
                 The task waits for a server that has the role `utility` and sees \(names.count > 1 ? "the repositories" : "repository") \
-                \(names.map(\.text).joined(separator: " and ")). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers.
+                \(Self.enumeration(names.map { "\"\($0)\"" })). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers.
                 """
         }
         return "The task waits for a server with the role `utility`. `ovm server ls` lists the servers."
@@ -177,7 +177,7 @@ extension PoolState {
     func requireUnread(_ volume: Volume) throws(Refused) {
         guard let task = storage.content.jobs.reading(volume.id) else { return }
         throw Refused(
-            .volumeInUse, "Task \(task) is copying volume \(volume.name). Wait until the task ends: `ovm task watch \(task)`.")
+            .volumeInUse, "Task \(task) is copying \(volume.mention). Wait until the task ends: `ovm task watch \(task)`.")
     }
 
     // MARK: Cancelling
@@ -186,7 +186,7 @@ extension PoolState {
         if job.isDeletion {
             throw Refused(
                 .taskNotCancellable,
-                "Task \(job.id) deletes volumes and cannot be cancelled. Wait until the task has ended: `ovm task watch \(job.id)`.")
+                "Task \(job.id) is a deletion and cannot be cancelled. Wait until the task has ended: `ovm task watch \(job.id)`.")
         }
         guard !job.isCancelled else { return }
         note(entry, .task, job.id.description, .taskCancelled, "Task \(job.id) was cancelled.", tasks[job.id]?.owners)

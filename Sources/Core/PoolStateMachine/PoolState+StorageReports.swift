@@ -57,7 +57,7 @@ extension PoolState {
         case (.resize(let volume, let size), .done(let findings)): resized(volume, to: findings.size ?? size, entry)
         case (.resize(let volume, _), _): resized(volume, to: nil, entry)
         case (.delete(let volume), .done): deleted(volume, entry)
-        case (.delete(let volume), _): fail(volume, because: failure ?? "The deletion of the volume was cancelled.", entry)
+        case (.delete(let volume), _): fail(volume, because: failure ?? "The deletion was cancelled.", entry)
         }
         return failure
     }
@@ -65,7 +65,7 @@ extension PoolState {
     /// Handles a later step of a job that has ended early.
     private mutating func leaveOut(_ subject: StorageJobSubject, because job: StorageJob, _ entry: PoolEntry) {
         guard case .make(let volume, _) = subject else { return }
-        dropUnlessUsed(volume, because: "Task \(job.id) ended before it could create this volume.", entry)
+        dropUnlessUsed(volume, because: "Task \(job.id) ended before the creation began.", entry)
     }
 
     // MARK: Volumes
@@ -82,7 +82,7 @@ extension PoolState {
         volume.contents = findings.contents
         volume.reserved = .zero
         store(volume)
-        note(entry, volume, .volumeReady, "Volume \(volume.name) is ready. Its size is \(volume.size).")
+        note(entry, volume, .volumeReady, "\(volume.subject) is ready. Its size is \(volume.size).")
         return nil
     }
 
@@ -95,7 +95,7 @@ extension PoolState {
         volume.reserved = .zero
         store(volume)
         guard volume.size != former else { return }
-        note(entry, volume, .volumeChanged, "Volume \(volume.name) grew from \(former) to \(volume.size).")
+        note(entry, volume, .volumeChanged, "\(volume.subject) grew from \(former) to \(volume.size).")
     }
 
     private mutating func fail(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
@@ -103,20 +103,20 @@ extension PoolState {
         volume.state = .failed(cause: cause)
         volume.reserved = .zero
         store(volume)
-        note(entry, volume, .volumeFailed, "Volume \(volume.name) has failed. \(cause)")
+        note(entry, volume, .volumeFailed, "\(volume.subject) is unusable after an error. \(cause)")
     }
 
     private mutating func deleted(_ id: VolumeID, _ entry: PoolEntry) {
         guard let volume = volumes[id] else { return }
         remove(volume)
-        note(entry, volume, .volumeDeleted, "Volume \(volume.name) was deleted.")
+        note(entry, volume, .volumeDeleted, "\(volume.subject) was deleted.\(volume.reassurance)")
     }
 
     /// Removes a volume from the state that never got a file.
     private mutating func drop(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
         guard let volume = volumes[id] else { return }
         remove(volume)
-        note(entry, volume, .volumeDeleted, "Volume \(volume.name) was not created. \(cause)")
+        note(entry, volume, .volumeDeleted, "\(volume.subject) was not created. \(cause)")
     }
 
     /// A machine or a template can have an incomplete volume. That one stays and shows its cause.
@@ -132,8 +132,8 @@ extension StorageJobSubject {
         switch self {
         case .prepare: "The repository is ready."
         case .make: "All data has been written."
-        case .resize: "The volume has its new size."
-        case .delete: "The volume was deleted."
+        case .resize: "The disk has its new size."
+        case .delete: "The deletion is complete."
         }
     }
 }
@@ -149,8 +149,8 @@ extension StorageFindings {
         let names = members.map(\.name) + [contents?.machine?.name ?? ""]
         guard members.count <= PoolLimits.packageMembers, names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
             return """
-                The package has more than \(PoolLimits.packageMembers) disk images, or contains a name longer than \(PoolLimits.factBytes) \
-                bytes. Upload the disk images one by one.
+                The OVA file has more than \(PoolLimits.packageMembers) disk images, or contains a name longer than \
+                \(PoolLimits.factBytes) bytes. Upload the disk images one by one.
                 """
         }
         return nil

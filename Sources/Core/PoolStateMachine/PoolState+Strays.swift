@@ -31,11 +31,11 @@ extension PoolState {
         let server = directory[sighting.server]
         let cure =
             server.isHeard
-            ? "Shut the domain down on that server, for example with `xl shutdown \(sighting.domain)`, then try again."
+            ? "Run `xl shutdown \(sighting.domain)` on server \(server.name), then try again."
             : server.silenceAndCure
         throw Refused(
             .machineSeenOutside,
-            "Virtual machine \(machine.name) cannot be \(operation.participle): \(sighting.words). \(cure)")
+            "Virtual machine \(machine.name) cannot be \(operation.participle), because \(sighting.words). \(cure)")
     }
 
     // MARK: Reports
@@ -109,13 +109,13 @@ extension PoolState {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
         guard isNew else { return }
-        let sighting = MachineSighting(server: id, name: server.name, domain: stray.domain)
         guard let placement = machine.placement else {
             note(
                 entry, .machine, machine.name.text, .machineSeenOutside,
                 """
-                Virtual machine \(machine.name) was found running outside the pool's control: \(sighting.words). The pool will not \
-                start the machine while that domain exists. Run `xl shutdown \(stray.domain)` on server \(server.name).
+                Virtual machine \(machine.name) runs outside the pool's control, as domain \(stray.domain) on server \(server.name). \
+                Somebody may have started it with `xl create`. The pool will not start the machine while that domain exists. Run \
+                `xl shutdown \(stray.domain)` on server \(server.name).
                 """)
             return
         }
@@ -124,19 +124,21 @@ extension PoolState {
             entry, .machine, machine.name.text, .machineSeenTwice,
             """
             Virtual machine \(machine.name) exists twice, and both copies use the same disks. The pool's copy is on server \(place). The \
-            other copy runs outside the pool's control, as domain \(stray.domain) on server \(server.name). Stop one copy immediately: \
-            `ovm vm stop \(machine.name)`, or `xl shutdown \(stray.domain)` on server \(server.name).
+            other copy runs outside the pool's control, as domain \(stray.domain) on server \(server.name). Stop one copy immediately. \
+            `ovm vm stop \(machine.name)` stops the pool's copy, and `xl shutdown \(stray.domain)` on server \(server.name) stops the other.
             """)
     }
 
     private mutating func noteGone(_ stray: StrayDomain, on id: ServerID, _ entry: PoolEntry) {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
-        note(
-            entry, .machine, machine.name.text, .machineGoneOutside,
+        let end = """
+            Virtual machine \(machine.name) no longer runs outside the pool's control on server \(server.name), where it was domain \
+            \(stray.domain).
             """
-            An unmanaged copy of virtual machine \(machine.name) (domain \(stray.domain) on server \(server.name)) is gone. This does not \
-            change the status of \(machine.name) itself.
-            """)
+        let result =
+            machine.placement.map { "Only the pool's own copy on server \(directory[$0.server].name) remains." }
+            ?? "The pool can start the machine again."
+        note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }
 }

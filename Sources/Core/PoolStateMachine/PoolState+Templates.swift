@@ -10,7 +10,7 @@ extension PoolState {
     }
 
     static func notFound(_ reference: TemplateReference) -> Refused {
-        let name = if case .named(let name) = reference { "template \(name)" } else { "such template" }
+        let name = if case .named(let name) = reference { "template \"\(name)\"" } else { "template with this number" }
         return Refused(.templateNotFound, "There is no \(name). `ovm template ls` lists the templates.")
     }
 
@@ -53,18 +53,18 @@ extension PoolState {
             configuration: definition.configuration, requirements: definition.requirements, volumes: plan.map(\.volume.id),
             owner: owners.owner, group: owners.group, isApproved: isApproved)
         store(template)
-        note(entry, .template, template.name.text, .templateCreated, "Template \(template.name) was created.", owners)
+        note(entry, .template, template.name.text, .templateCreated, "Template \"\(template.name)\" was created.", owners)
         return beginJob(.createTemplate, about: .template(template.id), named: template.name.text, owners, steps, entry)
     }
 
     private func requireFree(_ name: TemplateName, _ entry: PoolEntry) throws(Refused) {
         guard let other = template(.named(name)) else { return }
         guard sight(of: entry.principal).sees(other) else {
-            throw Refused(.templateNameTaken, "The name \(name) is taken in this pool. Choose another name.")
+            throw Refused(.templateNameTaken, "The name \"\(name)\" is taken in this pool. Choose another name.")
         }
         throw Refused(
             .templateNameTaken,
-            "There is already a template named \(name). Choose another name, or look at that template: `ovm template show \(name)`.")
+            "There is already a template named \"\(name)\". Choose another name, or look at that template: `ovm template show \(name)`.")
     }
 
     mutating func carryOut(
@@ -86,7 +86,7 @@ extension PoolState {
             let name = template.name
             let news =
                 isApproved
-                ? "Template \(name) is now approved for all accounts." : "The approval of template \(name) was withdrawn."
+                ? "Template \"\(name)\" is now approved for all accounts." : "The approval of template \"\(name)\" was withdrawn."
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:
@@ -95,7 +95,7 @@ extension PoolState {
             storage.change { $0.templates[template.id] = nil }
             note(
                 entry, .template, template.name.text, .templateDeleted,
-                "Template \(template.name) was deleted; its disks are being deleted.", template.owners)
+                "Template \"\(template.name)\" was deleted. Its disks are being deleted.", template.owners)
             return beginDeletion(
                 of: disks, .deleteTemplate, about: .template(template.id), named: template.name.text, template.owners, entry)
         }

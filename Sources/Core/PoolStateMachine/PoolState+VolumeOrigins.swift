@@ -44,8 +44,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            Volume \(name) cannot be \(deed), because its kind is `\(kind.rawValue)`. Choose the kind \
-            \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
+            \(kind.subject(name)) cannot be \(deed). Choose the kind \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
 
@@ -64,14 +63,13 @@ extension PoolState {
         let disks: [VolumeKind] = [.disk, .templateDisk]
         let isSameSort = disks.contains(original.kind) ? disks.contains(definition.kind) : original.kind == definition.kind
         guard isSameSort, original.kind != .package else {
-            let wantedKind = definition.kind == .iso ? "a CD image" : definition.kind == .package ? "a package" : "a disk"
             throw Refused(
                 .invalidValue,
                 original.kind == .package
-                    ? "Volume \(original.name) is an uploaded image or OVA file and cannot be copied. Use `ovm disk import` instead."
+                    ? "\(original.subject) cannot be copied. Use `ovm disk import` instead."
                     : """
-                    Volume \(original.name) is \(original.kind == .iso ? "a CD image" : "a disk"), and copying cannot turn it into \
-                    \(wantedKind). Choose another volume.
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). Choose an original of the same kind as the \
+                    copy.
                     """)
         }
         let wanted = size ?? original.size
@@ -79,8 +77,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                Volume \(original.name) has a size of \(original.size), so its copy cannot have a size of \(wanted). Choose \
-                \(original.size.count)M\(disks.contains(original.kind) ? " or more" : ", because a CD image cannot be resized").
+                \(original.subject) has a size of \(original.size), so its copy cannot have a size of \(wanted). Choose \
+                \(original.size.count)M\(disks.contains(original.kind) ? " or more" : ", because an ISO file cannot be resized").
                 """)
         }
         try check(wanted, of: definition.name)
@@ -99,8 +97,8 @@ extension PoolState {
         throw Refused(
             .volumeInUse,
             """
-            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using volume \(volume.name), and the \
-            repository cannot copy a disk that is in use. \
+            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), and the repository \
+            cannot copy a disk that is in use. \
             \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
             """)
     }
@@ -115,7 +113,7 @@ extension PoolState {
             let names = members.prefix(8).map(\.name).joined(separator: ", ")
             let cure = names.isEmpty ? "Upload a disk image or an OVA file." : "Choose one of these: \(names)."
             let image = names.isEmpty ? "any disk image" : "the requested disk image"
-            throw Refused(.invalidValue, "Volume \(package.name) does not contain \(image). \(cure)")
+            throw Refused(.invalidValue, "\(package.subject) does not contain \(image). \(cure)")
         }
         try check(member.size, of: definition.name)
         return PlannedContent(origin: .imported(from: .numbered(package.id), member: name), size: member.size, space: member.size)
@@ -152,7 +150,7 @@ extension PoolState {
         guard isPlain, file.utf8.count <= PoolLimits.pathBytes / 2, repository.place.kind == .folder || components.count == 1 else {
             throw Refused(
                 .invalidValue,
-                "The path of the file in repository \(repository.name) is invalid. Enter a relative path such as disks/web01.img.")
+                "The path of the file in repository \"\(repository.name)\" is invalid. Enter a relative path such as disks/web01.img.")
         }
     }
 }
@@ -188,7 +186,7 @@ extension FirstBoot {
 }
 
 extension String {
-    /// Whether the text has only the characters of an IP address. The server that makes the CD image checks the rest.
+    /// Whether the text has only the characters of an IP address. The server that makes the ISO file checks the rest.
     fileprivate var isAddress: Bool {
         (2...64).contains(utf8.count) && utf8.allSatisfy { $0.isHexDigit || ".:/".utf8.contains($0) }
     }

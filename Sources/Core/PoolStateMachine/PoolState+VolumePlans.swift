@@ -13,10 +13,12 @@ extension PoolState {
     func plan(_ definitions: [VolumeDefinition], _ owners: ObjectOwners, _ entry: PoolEntry) throws(Refused) -> [PlannedVolume] {
         guard !definitions.isEmpty else { return [] }
         guard definitions.count <= PoolLimits.volumesPerCommand else {
-            throw Refused(.invalidValue, "One request can create at most \(PoolLimits.volumesPerCommand) volumes. Use fewer disks.")
+            throw Refused(
+                .invalidValue, "One request can create at most \(PoolLimits.volumesPerCommand) disks and ISO files. Use fewer disks.")
         }
         guard volumes.count + definitions.count <= PoolLimits.volumes else {
-            throw Refused(.tooManyVolumes, "The pool has reached its limit of \(PoolLimits.volumes) volumes. Delete some first.")
+            throw Refused(
+                .tooManyVolumes, "The pool has reached its limit of \(PoolLimits.volumes) disks and ISO files. Delete some first.")
         }
         try requireRoomForJob()
         var planned: [PlannedVolume] = []
@@ -26,7 +28,8 @@ extension PoolState {
             let number = VolumeID(storage.content.nextVolume + UInt64(planned.count))
             let next = try plan(definition, as: number, owners, entry)
             guard names.insert(definition.name).inserted, paths.insert(path(of: next.volume)).inserted else {
-                throw Refused(.volumeNameTaken, "The request has two volumes named \(definition.name). Choose a different name for each.")
+                throw Refused(
+                    .volumeNameTaken, "The request has the name \"\(definition.name)\" twice. Choose a different name for each disk.")
             }
             planned.append(next)
         }
@@ -42,7 +45,8 @@ extension PoolState {
         let repository = try existing(definition.repository)
         if let job = repository.job {
             throw Refused(
-                .volumeStateForbids, "Repository \(repository.name) is being prepared. Wait until it is ready: `ovm task watch \(job)`.")
+                .volumeStateForbids, "Repository \"\(repository.name)\" is being prepared. Wait until it is ready: `ovm task watch \(job)`."
+            )
         }
         try requireFree(definition.name, entry)
         let content = try content(of: definition, in: repository, entry)
@@ -65,24 +69,30 @@ extension PoolState {
         guard let other = volumes.named(name) else { return }
         // Names are unique in the pool, so a user can find out that a name is taken, and nothing else.
         guard sight(of: entry.principal).sees(other) else {
-            throw Refused(.volumeNameTaken, "The name \(name) is taken in this pool. Choose another name.")
+            throw Refused(.volumeNameTaken, "The name \"\(name)\" is taken in this pool. Choose another name.")
         }
-        let noun = other.kind == .iso ? "iso" : "disk"
         throw Refused(
             .volumeNameTaken,
-            "There is already a volume named \(name). Choose another name, or look at that volume: `ovm \(noun) show \(name)`.")
+            """
+            There is already \(other.kind.nounWithArticle) named "\(name)". Choose another name, or look at that \(other.kind.noun): \
+            `ovm \(other.kind.command) show \(name)`.
+            """)
     }
 
     /// Refuses a path that another volume or a virtual machine has. A machine could otherwise lose its disk to the state of a new volume.
     private func requireFreePath(of volume: Volume, isAdopted: Bool, _ entry: PoolEntry) throws(Refused) {
         let path = path(of: volume)
         guard volumes.at(path) == nil else {
-            throw Refused(.volumeNameTaken, "A volume already uses the file \(PoolLimits.bounded(path)). Choose a different name.")
+            throw Refused(
+                .volumeNameTaken, "Another disk or ISO file already uses the file \(PoolLimits.bounded(path)). Choose a different name.")
         }
         guard !isAdopted, !machines.conflicting(with: MachineDisk(path, .write)).isEmpty else { return }
         throw Refused(
             .volumeNameTaken,
-            "A virtual machine already has a disk with the path \(PoolLimits.bounded(path)). Choose another name for the volume.")
+            """
+            A virtual machine already has a disk with the path \(PoolLimits.bounded(path)). Choose another name for the new \
+            \(volume.kind.noun).
+            """)
     }
 
     // MARK: Space and quota
@@ -100,8 +110,8 @@ extension PoolState {
             throw Refused(
                 .storageFull,
                 """
-                Repository \(repository.name) has \(space.free) free\(reserved). This request needs \(amount). Delete volumes there, or \
-                choose another repository: `ovm storage ls`.
+                Repository "\(repository.name)" has \(space.free) free\(reserved). This request needs \(amount). Delete disks or ISO files \
+                there, or choose another repository: `ovm storage ls`.
                 """)
         }
     }
@@ -114,8 +124,8 @@ extension PoolState {
         throw Refused(
             .quotaExceeded,
             """
-            Group \(group.name) has a disk quota of \(limit), and its volumes use \(used). This request needs \(added) more. Delete \
-            volumes of the group, or ask an administrator for a larger quota: \
+            Group "\(group.name)" has a disk quota of \(limit), and already uses \(used). This request needs \(added) more. Delete disks \
+            or ISO files of the group, or ask an administrator for a larger quota: \
             `ovm group set \(group.name) --disk \((used + added).count)M`.
             """)
     }
@@ -123,7 +133,11 @@ extension PoolState {
     func check(_ size: Mebibytes, of name: VolumeName) throws(Refused) {
         guard (1...PoolLimits.volumeMebibytes).contains(size.count) else {
             throw Refused(
-                .invalidValue, "Volume \(name) cannot have a size of \(size). Choose 1 MiB to \(PoolLimits.volumeMebibytes) MiB.")
+                .invalidValue,
+                """
+                The size of "\(name)" must be from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB, but the request has \
+                \(size). Choose a size in this range.
+                """)
         }
     }
 }

@@ -40,7 +40,7 @@ extension PoolState {
         let users = machines(having: volume).compactMap { machines[$0] }
         if !users.isEmpty {
             guard let machine = users.first(where: sight.sees) else {
-                return ("another user's virtual machine uses it", "Ask a manager to detach the volume first.")
+                return ("another user's virtual machine uses it", "Ask a manager to detach the \(volume.kind.noun) first.")
             }
             let cure =
                 volume.kind == .iso
@@ -48,7 +48,7 @@ extension PoolState {
                 : "Detach the disk: `ovm vm disk detach \(machine.name) DEVICE`. `ovm vm show \(machine.name)` lists the devices."
             return ("virtual machine \(machine.name) uses it", cure)
         }
-        return template(having: volume).map { ("template \($0.name) uses it", "Delete the template: `ovm template rm \($0.name)`.") }
+        return template(having: volume).map { ("template \"\($0.name)\" uses it", "Delete the template: `ovm template rm \($0.name)`.") }
     }
 
     func existing(_ reference: VolumeReference) throws(Refused) -> Volume {
@@ -57,8 +57,9 @@ extension PoolState {
     }
 
     static func notFound(_ reference: VolumeReference) -> Refused {
-        let name = if case .named(let name) = reference { "volume \(name)" } else { "such volume" }
-        return Refused(.volumeNotFound, "There is no \(name). `ovm disk ls` and `ovm iso ls` list the volumes.")
+        let name = if case .named(let name) = reference { "\"\(name)\"" } else { "with this number" }
+        return Refused(
+            .volumeNotFound, "There is no disk or ISO file \(name). `ovm disk ls` and `ovm iso ls` list the disks and ISO files.")
     }
 
     // MARK: Creating
@@ -83,7 +84,7 @@ extension PoolState {
             insert(planned.volume)
             note(
                 entry, planned.volume, .volumeCreated,
-                "Volume \(planned.volume.name) is being created\(planned.volume.size > .zero ? " (\(planned.volume.size))" : "").")
+                "\(planned.volume.subject) is being created\(planned.volume.size > .zero ? " (\(planned.volume.size))" : "").")
         }
         storage.change { $0.nextVolume += UInt64(plan.count) }
         return plan.map { .make($0.volume.id, $0.origin) }
@@ -106,7 +107,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                Volume \(volume.name) cannot be resized, because it is not a virtual machine disk. `ovm disk ls` lists the disks.
+                \(volume.subject) cannot be resized. Choose a virtual machine disk from `ovm disk ls`.
                 """)
         }
         try requireReady(volume)
@@ -116,7 +117,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                Volume \(volume.name) is already \(volume.size) and cannot shrink. Choose a larger size, or copy the data to a new disk: \
+                \(volume.subject) is already \(volume.size) and cannot shrink. Choose a larger size, or copy the data to a new disk: \
                 `ovm disk create`.
                 """)
         }
@@ -138,17 +139,16 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                Volume \(volume.name) belongs to template \(template.name). Approve the template: `ovm template approve \
-                \(template.name)`.
+                \(volume.subject) belongs to template "\(template.name)". Approve the template: `ovm template approve \(template.name)`.
                 """)
         }
         guard volume.kind != .disk, !volume.isFirstBoot else {
             throw Refused(
                 .volumeStateForbids,
                 """
-                Volume \(volume.name) cannot be approved, because it \
-                \(volume.isFirstBoot ? "holds first-boot settings" : "is a virtual machine disk"). \
-                Approve only CD images, uploaded disk images, OVA files and templates.
+                \(volume.subject) cannot be approved, because it \
+                \(volume.isFirstBoot ? "holds first-boot settings" : "is a virtual machine disk"). Approve only ISO files, uploaded disk \
+                images, OVA files and templates.
                 """)
         }
         if isApproved { try requireReady(volume) }
@@ -158,18 +158,18 @@ extension PoolState {
         store(changed)
         let news =
             isApproved
-            ? "Volume \(volume.name) is now approved for all accounts." : "The approval of volume \(volume.name) was withdrawn."
+            ? "\(volume.subject) is now approved for all accounts." : "The approval of \(volume.mention) was withdrawn."
         note(entry, volume, .volumeChanged, news)
     }
 
     private mutating func delete(_ volume: Volume, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         if let user = user(of: volume, seenBy: sight(of: entry.principal)) {
-            throw Refused(.volumeInUse, "Volume \(volume.name) cannot be deleted: \(user.words). \(user.cure)")
+            throw Refused(.volumeInUse, "\(volume.subject) cannot be deleted, because \(user.words). \(user.cure)")
         }
         try requireIdle(volume)
         try requireRoomForJob()
         // The event of the end names only the server that has deleted the file.
-        note(entry, volume, .volumeChanged, "Volume \(volume.name) is being deleted.")
+        note(entry, volume, .volumeChanged, "\(volume.subject) is being deleted.\(volume.reassurance)")
         return beginDeletion(of: [volume], .deleteVolume, about: .volume(volume.id), named: volume.name.text, volume.owners, entry)
     }
 
@@ -192,7 +192,7 @@ extension PoolState {
         if let job = volume.state.job {
             throw Refused(
                 .volumeInUse,
-                "Task \(job) is working on volume \(volume.name). Wait until the task ends, or cancel it: `ovm task cancel \(job)`.")
+                "Task \(job) is working on \(volume.mention). Wait until the task ends, or cancel it: `ovm task cancel \(job)`.")
         }
         try requireUnread(volume)
     }
@@ -203,10 +203,14 @@ extension PoolState {
         case .ready: return
         case .making(let job), .resizing(let job), .deleting(let job):
             throw Refused(
-                .volumeStateForbids, "Task \(job) is working on volume \(volume.name). Wait until the task ends: `ovm task watch \(job)`.")
+                .volumeStateForbids, "Task \(job) is working on \(volume.mention). Wait until the task ends: `ovm task watch \(job)`.")
         case .failed(let cause):
             throw Refused(
-                .volumeStateForbids, "Volume \(volume.name) is unusable after an error. Delete the volume. The error was: \(cause)")
+                .volumeStateForbids,
+                """
+                \(volume.subject) is unusable after an error. \(cause) Delete the \(volume.kind.noun): \
+                `ovm \(volume.kind.command) rm \(volume.name)`.
+                """)
         }
     }
 }

@@ -49,13 +49,13 @@ package enum DomainConfigurationText {
         let start = SourcePosition(line: 1, column: 1)
         guard bytes.count <= ConfigurationLimits.textBytes else {
             throw DomainConfigurationError(
-                file: file, at: start, found: "a text of more than \(ConfigurationLimits.textBytes) bytes",
-                expected: "a shorter vm.cfg, or check that you chose the right file")
+                file: file, at: start, cause: "The file is larger than \(ConfigurationLimits.textBytes >> 20) MiB.",
+                cure: "Check that you chose the right file, or shorten it.")
         }
         if let position = positionOfInvalidByte(in: bytes) {
             throw DomainConfigurationError(
-                file: file, at: position, found: "a byte that is not UTF-8",
-                expected: "the file in UTF-8, for example with `iconv -t UTF-8`")
+                file: file, at: position, cause: "The file is not in UTF-8.",
+                cure: "Convert it, for example with `iconv -f LATIN1 -t UTF-8`.")
         }
         var parser = ConfigurationParser(bytes, file: file)
         let assignments = try parser.parseAssignments()

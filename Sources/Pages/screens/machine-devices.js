@@ -159,7 +159,7 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
       onClose=${onClose}
       onSubmit=${(form) => change(machine, "Insert", "PUT", `/cds/${part(kind)}`, { body: { path: form.get("path") } })}>
       <${PathField}
-        label="CD image"
+        label="ISO file"
         volumes=${ready("iso")}
         otherLabel="Another file on the server"
         placeholder="/OVS/iso/debian-12.iso"

@@ -132,7 +132,7 @@ export function TemplateForm({ view }) {
                 <b>${candidate.name}</b>
                 <span>
                   ${candidate.isISO
-                    ? "CD image: install by yourself"
+                    ? "ISO file: install by yourself"
                     : candidate.description || `${size(candidate.memoryMiB)}, ready to start`}
                 </span>
               </button>

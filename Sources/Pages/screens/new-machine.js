@@ -61,7 +61,7 @@ function Fields({ values, change, view }) {
       help="A file or device on the servers."
     />
     <${Field}
-      label="CD image"
+      label="ISO file"
       value=${values.cd}
       onInput=${set("cd")}
       placeholder="/OVS/iso/debian-12.iso"

@@ -1,4 +1,4 @@
-// Repositories, disks, CD images and templates.
+// Repositories, disks, ISO files and templates.
 import { html, useState } from "../base/preact.js";
 import { part, request } from "../base/api.js";
 import { usePool } from "../base/pool.js";
@@ -14,7 +14,7 @@ import { LargerDialog, TemplateDialog } from "../components/volume-parts.js";
 const plainName = (file) => file.replace(/\.[^.]*$/, "").replace(/[^A-Za-z0-9._-]+/g, "-");
 
 const UPLOADS = {
-  iso: ["Upload a CD image", ".iso"],
+  iso: ["Upload an ISO file", ".iso"],
   package: ["Upload a disk image", ".qcow2, .vmdk, .vhd, .img or .ova"],
 };
 
@@ -173,7 +173,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
     kind === "disk" && ["Make it larger", "edit", () => open({ volume, isGrowing: true })],
     isDeletable(volume) && ["Delete", "trash", () => open({ volume, isDeleting: true }), "danger"],
   ];
-  const title = kind === "iso" ? "CD images" : "Disks";
+  const title = kind === "iso" ? "ISO files" : "Disks";
   return html`
     <${Card}
       title=${title}
@@ -404,7 +404,7 @@ export function StorageScreen() {
       label="Storage"
       tabs=${{
         templates: ["Templates", Templates],
-        images: ["CD images", Images],
+        images: ["ISO files", Images],
         disks: ["Disks", Disks],
         repositories: ["Repositories", Repositories],
       }}

@@ -46,18 +46,18 @@ package protocol HypervisorPort: Sendable {
 
 /// The reason why the hypervisor gave no answer.
 package enum HypervisorError: Error, Hashable, Sendable {
-    /// The hypervisor cannot be reached.
+    /// The hypervisor cannot be reached. `reason` says what failed and why, in whole sentences.
     case unreachable(reason: String)
     /// The answer was invalid.
     case invalidAnswer(reason: String)
 
-    /// One sentence with the cause, and one with the advice.
+    /// The cause, then the advice.
     package var message: String {
         switch self {
         case .unreachable(let reason):
-            "The hypervisor does not answer: \(reason). Check that the hypervisor runs and that the agent can access it."
+            "\(reason) Check that the hypervisor runs and that the agent can access it."
         case .invalidAnswer(let reason):
-            "The hypervisor gave an invalid answer: \(reason). Check that the versions of the agent and the hypervisor match."
+            "The hypervisor's answer is invalid, because \(reason). Check that the versions of the agent and the hypervisor match."
         }
     }
 }

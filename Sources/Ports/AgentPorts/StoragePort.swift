@@ -72,18 +72,18 @@ package enum StorageError: Error, Hashable, Sendable {
     case recordTooNew(path: String, row: String, cause: String)
     /// Another process uses the database.
     case inUse(path: String)
-    /// The file or its folder cannot be opened. `reason` comes from the system.
+    /// The file or its folder cannot be opened. `reason` consists of whole sentences.
     case cannotOpen(path: String, reason: String)
 
     /// One sentence with the cause, and one with the advice.
     package var message: String {
         switch self {
         case .diskFull(let path):
-            "The pool database \(path) cannot grow: its file system is full. Free some space, then restart the agent."
+            "The pool database \(path) cannot grow, because its file system is full. Free some space, then restart the agent."
         case .inputOutput(let path, let code):
             """
             The disk refused a write to the pool database \(path) (SQLite code \(code)). \
-            Check the disk before you restart the agent: earlier writes may be lost.
+            Earlier writes may be lost. Check the disk before you restart the agent.
             """
         case .refusedBefore(let path, let mark):
             """
@@ -93,23 +93,23 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .schemaTooNew(let found, let supported):
             """
-            The pool database was written by a newer version of ovm (schema \(found); this version supports up to \(supported)). Install \
-            the newer version again. Servers of a pool cannot be downgraded.
+            The pool database was written by a newer version of ovm (schema \(found), but this version supports up to \(supported)). \
+            Install the newer version again. Servers of a pool cannot be downgraded.
             """
         case .damaged(let path, let row):
             """
-            The pool database \(path) is damaged (found in `\(row)`). \
+            The pool database \(path) is damaged (at `\(row)`). \
             Remove this server from the pool, then join it again with an empty data directory.
             """
         case .recordTooNew(let path, let row, let cause):
             """
-            The record \(row) in the pool database \(path) was written by a newer version of ovm: \(cause) Install the newest agent \
+            The record \(row) in the pool database \(path) was written by a newer version of ovm. \(cause) Install the newest agent \
             version on this server, then start the agent again.
             """
         case .inUse(let path):
             "The pool database \(path) is in use by another process. Stop the agent that runs on this data directory first."
         case .cannotOpen(let path, let reason):
-            "The pool database \(path) cannot be opened: \(reason). Check the path and its permissions, then start the agent again."
+            "The pool database \(path) cannot be opened. \(reason) Check the path and its permissions, then start the agent again."
         }
     }
 }

@@ -3,8 +3,12 @@ import Foundation
 
 extension ProblemDocument {
     /// The problem's text for the command line. Each request of the API in the text becomes the command that shows the same.
+    /// The command line calls a volume a disk, unless `aboutImage` has called it an ISO file.
     var commandLineDetail: String {
-        detail.replacing(#/GET (/v1/\S*[^\s.,])/#) { match in Self.command(for: match.output.1).map { "`\($0)`" } ?? match.output.0 }
+        let text = detail.replacing("There is no volume ", with: "There is no disk ")
+        return text.replacing(#/GET (/v1/\S*[^\s.,])/#) { match in
+            Self.command(for: match.output.1).map { "`\($0)`" } ?? match.output.0
+        }
     }
 
     /// The command that shows the same as a GET of this path; nil if there is none.

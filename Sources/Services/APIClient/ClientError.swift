@@ -23,7 +23,7 @@ package enum ClientError: Error, Hashable, Sendable {
         case .unreachable(let cause):
             "No Server Pool Master can be reached. \(cause) Check that a majority of the pool's agents are running, then try again."
         case .outcomeUnknown(let cause):
-            "The outcome of the request is unknown: \(cause) Check whether the change was made. If not, repeat the command."
+            "The outcome of the request is unknown. \(cause) Check whether the change was made. If not, repeat the command."
         case .problem(let problem):
             problem.commandLineDetail
         case .badAnswer(let cause):

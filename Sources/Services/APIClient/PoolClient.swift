@@ -74,7 +74,7 @@ package struct PoolClient: Sendable {
         do {
             return try APIJSON.encode(document)
         } catch {
-            throw .badAnswer(cause: "The request cannot be encoded as JSON: \(error).")
+            throw .badAnswer(cause: "The request cannot be encoded as JSON (\(error)).")
         }
     }
 

@@ -36,7 +36,7 @@ extension PoolAPI {
     }
 
     static func groups(_ names: [String]) throws(APIRefusal) -> [GroupReference] {
-        try check(names.count, "number of groups", 0...PoolLimits.groupsPerAccount)
+        try check(names.count, "An account can be in", 0...PoolLimits.groupsPerAccount, "groups")
         var references: [GroupReference] = []
         for name in names { references.append(try group(named: name)) }
         return references

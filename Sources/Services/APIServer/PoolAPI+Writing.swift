@@ -58,7 +58,7 @@ extension PoolAPI {
     static func outcomeUnknown(_ cause: String) -> APIRefusal {
         APIRefusal(
             .outcomeUnknown,
-            cause: sentence("The result of the request is unknown: \(cause)"),
+            cause: "The result of the request is unknown. \(SentenceText.of(cause))",
             cure: "Check whether the change was made, or send the request again with the same \(APIHeader.idempotencyKey).")
     }
 

@@ -60,7 +60,7 @@ package actor CertificateRenewal {
         }
         reports.end()
         let next = credential.certificate.lifetime
-        log.info("the certificate of this server was renewed: valid until \(next.notAfter), next renewal at \(next.renewalTime)")
+        log.info("The certificate of this server was renewed until \(next.notAfter). The next renewal is at \(next.renewalTime).")
         return pause(until: next.renewalTime, from: time)
     }
 
@@ -72,11 +72,11 @@ package actor CertificateRenewal {
                 pool: credential.authority.pool, certificate: Certificate(pem: next.certificate), key: PrivateKey(pem: next.privateKey))
             if authority.certificate != credential.authority.certificate {
                 try credential.use(authority)
-                log.info("this server uses the pool's new certificate authority, whose key has the SHA-256 \(next.key)")
+                log.info("This server uses the pool's new certificate authority, whose key has the SHA-256 \(next.key).")
             }
             wanted = nil
         } catch {
-            log.error("the pool's new certificate authority cannot be used: \(error.message) The agent tries again within a minute.")
+            log.error("The pool's new certificate authority cannot be used. \(error.message) The agent tries again within a minute.")
         }
     }
 
@@ -85,7 +85,7 @@ package actor CertificateRenewal {
         log.log(
             level: isNearEnd ? .error : .warning,
             """
-            the certificate of this server, valid until \(lifetime.notAfter), could not be renewed. \(error.message) The agent tries again \
+            The certificate of this server, valid until \(lifetime.notAfter), could not be renewed. \(error.message) The agent tries again \
             every hour. If the certificate expires, clients will reject this server.
             """)
     }
@@ -104,7 +104,7 @@ extension CertificateRenewal: AuthorityPort {
             return PoolAuthority(
                 key: made.certificate.publicKeyFingerprint, certificate: made.certificate.pem, privateKey: made.key.pem)
         } catch {
-            log.error("no new certificate authority could be created: \(error.message)")
+            log.error("No new certificate authority could be created. \(error.message)")
             return nil
         }
     }

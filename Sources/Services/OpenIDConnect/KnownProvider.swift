@@ -102,9 +102,7 @@ struct KnownProvider: Sendable {
         do throws(WebClient.Failure) {
             answer = try await client.send(to: address, form: form, authorization: authorization)
         } catch {
-            // Some causes are complete sentences.
-            let end = error.cause.hasSuffix(".") ? "" : "."
-            throw .unavailable(cause: "The identity provider at \(address.server) cannot be used: \(error.cause)\(end)")
+            throw .unavailable(cause: SentenceText.of("The identity provider at \(address.server) cannot be used", cause: error.cause))
         }
         // An error of OAuth has a document. RFC 6749 §5.2 names the statuses 400 and 401, but Glewlwyd answers with 403.
         guard [200, 400, 401, 403].contains(answer.status) else {

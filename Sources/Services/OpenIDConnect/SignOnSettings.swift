@@ -50,22 +50,24 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
     }
 
     init(_ bytes: [UInt8]) throws(SignOnFailure) {
-        guard let keys = JSONValue.object(in: bytes)?.keys else { throw Self.failure("it is not a JSON object") }
+        guard let keys = JSONValue.object(in: bytes)?.keys else { throw Self.failure("the file is not a JSON object") }
         let known = CodingKeys.allCases.map(\.rawValue)
-        if let unknown = keys.filter({ !known.contains($0) }).min() { throw Self.failure("it has the unknown key `\(unknown.prefix(40))`") }
+        if let unknown = keys.filter({ !known.contains($0) }).min() { throw Self.failure("the key `\(unknown.prefix(40))` is unknown") }
         do {
             self = try APIJSON.decode(SignOnSettings.self, from: Data(bytes))
         } catch DecodingError.keyNotFound(let key, _) {
             throw Self.failure("the key `\(key.stringValue)` is missing")
         } catch DecodingError.typeMismatch(_, let context) {
-            throw Self.failure("\(context.codingPath.first?.stringValue ?? "a value") has the wrong type")
+            throw Self.failure("\(context.codingPath.first.map { "`\($0.stringValue)`" } ?? "a value") has the wrong type")
         } catch {
-            throw Self.failure("it cannot be decoded")
+            throw Self.failure("the file cannot be decoded")
         }
         if let fault { throw Self.failure(fault) }
     }
 
-    private static func failure(_ fault: String) -> SignOnFailure { .notConfigured(cause: "sso.json has an error: \(fault).") }
+    private static func failure(_ fault: String) -> SignOnFailure {
+        .notConfigured(cause: "sso.json has an error. \(SentenceText.of(fault))")
+    }
 
     /// The first error, as part of a sentence. Nil if there is none.
     private var fault: String? {
@@ -78,9 +80,11 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
         guard (roles ?? [:]).count + (groups ?? [:]).count <= Self.mostMappings else {
             return "`roles` and `groups` together have more than \(Self.mostMappings) entries"
         }
-        if let word = (roles ?? [:]).values.filter({ OperatorRole(word: $0) == nil }).min() { return "\(word.prefix(40)) is not a role" }
+        if let word = (roles ?? [:]).values.filter({ OperatorRole(word: $0) == nil }).min() {
+            return "\"\(word.prefix(40))\" is not a role"
+        }
         if let name = (groups ?? [:]).values.filter({ GroupName($0) == nil }).min() {
-            return "\(name.prefix(80)) is not a valid name for a group of the pool"
+            return "\"\(name.prefix(80))\" is not a valid name for a group of the pool"
         }
         return nil
     }

@@ -50,7 +50,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
     private func readFrame(_ context: ChannelHandlerContext) -> Bool {
         switch cutter.next(limit: frameBytes) {
         case .incomplete: return false
-        case .tooLong(let length): fail("The virtual machine's server sent a message that is too long: \(length) bytes", context)
+        case .tooLong(let length): fail("The virtual machine's server sent a message that is too long (\(length) bytes)", context)
         case .frame(let bytes):
             do {
                 take(try PeerFrameCoding.decode(bytes), context)
@@ -92,7 +92,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard question != nil else { return context.fireErrorCaught(error) }
-        fail("The connection to the server that runs the virtual machine failed: \(PeerNetwork.describe(error))", context)
+        end(.lost(cause: PeerNetwork.explain("The connection to the server that runs the virtual machine failed", error)), context)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {

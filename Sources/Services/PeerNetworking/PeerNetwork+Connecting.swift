@@ -127,6 +127,7 @@ extension PeerNetwork {
     private func logOnce(_ route: PeerRoute, _ cause: String) {
         guard outgoing[route]?.lastCause != cause else { return }
         outgoing[route]?.lastCause = cause
-        log.info("no connection to server \(route.server): \(cause)", metadata: ["channel": "\(route.channel)"])
+        let name = peers[route.server].map { "\($0.name)" } ?? "\(route.server)"
+        log.info("There is no connection to server \(name). \(Self.sentence(cause))", metadata: ["channel": "\(route.channel)"])
     }
 }

@@ -169,7 +169,7 @@ extension PeerNetwork {
         if let server = connection.server { metadata["server"] = "\(server)" }
         if suppressed > 0 { metadata["unlogged"] = "\(suppressed)" }
         log.log(
-            level: connection.isIntroduced && connection.refusal == nil ? .info : .warning, "an incoming connection ended: \(cause)",
-            metadata: metadata)
+            level: connection.isIntroduced && connection.refusal == nil ? .info : .warning,
+            "An incoming connection ended. \(Self.sentence(cause))", metadata: metadata)
     }
 }

@@ -45,7 +45,7 @@ extension PeerNetwork: ConsoleGateway {
         } catch let failure as ConsoleFailure {
             throw failure
         } catch {
-            throw .lost(cause: "Server \(peer.name), which runs the virtual machine, cannot be reached: \(Self.describe(error)).")
+            throw .lost(cause: Self.explain("Server \(peer.name), which runs the virtual machine, cannot be reached", error))
         }
     }
 

@@ -49,10 +49,10 @@ extension PeerNetwork {
         do {
             bytes = try encode(frame)
         } catch {
-            return log.error("a message could not be encoded: \(error.message)")
+            return log.error("A message to another server was not sent. \(error.message)")
         }
         guard bytes.count <= configuration.limits.frameBytes else {
-            return log.error("a message of \(bytes.count) bytes is over the limit of \(configuration.limits.frameBytes) and was not sent")
+            return log.error("A message of \(bytes.count) bytes is over the limit of \(configuration.limits.frameBytes) and was not sent.")
         }
         counters.sent(frameOf: bytes.count + 4)
         connections[id]?.queue(frame: bytes)

@@ -23,11 +23,27 @@ extension PeerNetwork {
             if let first = error.connectionErrors.first {
                 describe(first.error)
             } else {
-                "the name \(error.host) was not resolved"
+                "the name \(error.host) could not be resolved"
             }
         case let error as IOError: String(cString: strerror(error.errnoCode))
-        case ChannelError.connectTimeout: "it did not answer in time"
+        case ChannelError.connectTimeout: "the server did not answer in time"
         default: "\(error)"
         }
     }
+
+    /// Returns what failed and why, in whole sentences. A colon introduces only the literal message of the system or of a library.
+    ///
+    /// - Parameter failure: a sentence without its full stop.
+    static func explain(_ failure: String, _ error: any Error) -> String {
+        if let first = (error as? NIOConnectionError)?.connectionErrors.first { return explain(failure, first.error) }
+        switch error {
+        case TLSError.truncated: return "\(failure). Check that the other server is still running."
+        case is TLSError, is PeerRefusal, is NIOConnectionError, ChannelError.connectTimeout:
+            return "\(failure). \(sentence(describe(error)))"
+        default: return "\(failure): \(describe(error))."
+        }
+    }
+
+    /// Makes a sentence of a cause that has no capital letter and no full stop.
+    static func sentence(_ cause: String) -> String { "\(cause.prefix(1).uppercased())\(cause.dropFirst())." }
 }

@@ -44,7 +44,7 @@ extension PeerNetwork: TransferPort {
             throw TransferFailure("The source server does not know the address of the target server.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw TransferFailure("Server \(peer.name) has an invalid address: \(peer.address) (expected HOST:PORT).")
+            throw TransferFailure("The address \(peer.address) of server \(peer.name) is not HOST:PORT.")
         }
         guard board.sending < configuration.limits.transfers else {
             throw TransferFailure("The source server has reached its limit of \(configuration.limits.transfers) outgoing migrations.")
@@ -72,7 +72,7 @@ extension PeerNetwork: TransferPort {
         } catch {
             // There was no channel whose end could reduce the number.
             board.sending -= 1
-            throw TransferFailure("Target server \(peer.name) cannot be reached: \(Self.describe(error)).")
+            throw TransferFailure(Self.explain("Target server \(peer.name) cannot be reached", error))
         }
     }
 
@@ -95,7 +95,7 @@ extension PeerNetwork: TransferPort {
         } catch let failure as TransferFailure {
             throw failure
         } catch {
-            throw TransferFailure("Target server \(peer.name) cannot be reached: \(Self.describe(error)).")
+            throw TransferFailure(Self.explain("Target server \(peer.name) cannot be reached", error))
         }
     }
 
@@ -144,7 +144,7 @@ extension PeerNetwork: TransferPort {
                 met.fail(TransferFailure("The transfer was cancelled before it began."))
             }
         } catch {
-            throw error as? TransferFailure ?? TransferFailure("The transfer failed: \(Self.describe(error)).")
+            throw error as? TransferFailure ?? TransferFailure(Self.explain("The transfer failed", error))
         }
     }
 
@@ -220,7 +220,7 @@ extension PeerNetwork: TransferPort {
         connections[id]?.transfer = nil
         connections[id]?.isRefusedTransfer = true
         let name = connections[id]?.server.map { "\($0)" } ?? "unknown"
-        log.warning("a transfer was refused: \(cause)", metadata: ["server": "\(name)"])
+        log.warning("An incoming migration was refused. \(cause)", metadata: ["server": "\(name)"])
         stream.close(TransferFailure(cause))
     }
 

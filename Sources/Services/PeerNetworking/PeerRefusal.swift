@@ -29,15 +29,15 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherPool: "the other server belongs to another pool"
         case .anotherGeneration(true): "the pool was recovered without this server (`ovm pool recover`)"
         case .anotherGeneration(false):
-            "the pool was recovered without the other server; join that server again with an empty data directory"
+            "the pool was recovered without the other server. Join that server again with an empty data directory"
         case .replaced: "a newer connection replaced this one"
         case .frameTooLong(let length, let limit):
-            "the other side tried to send a message that is too long: \(length) bytes, limit \(limit)"
+            "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
         case .unreadableFrame(let reason): reason
         case .introducedWrongly: "the other side sent an unexpected message, or data that does not match its certificate"
         case .tooManyConsoles: "this agent has reached its limit of consoles"
         case .tooOld(let version, let oldest):
-            "the other agent uses protocol version \(version), but this agent needs \(oldest) or later; update the other agent"
+            "the other agent uses protocol version \(version), but this agent needs \(oldest) or later. Update the other agent"
         }
     }
 }

@@ -97,7 +97,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        conclude(.failure(TransferFailure("The connection to \(lower(other)) was lost: \(PeerNetwork.describe(error)).")))
+        conclude(.failure(TransferFailure(PeerNetwork.explain("The connection to \(lower(other)) was lost", error))))
         shut(nil)
     }
 
@@ -122,7 +122,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
     private func readFrame() -> Bool {
         switch cutter.next(limit: TransferLimits.pieceBytes + Self.frameOverhead) {
         case .incomplete: return false
-        case .tooLong(let length): fail("\(other) sent a message that is too long: \(length) bytes.")
+        case .tooLong(let length): fail("\(other) sent a message that is too long (\(length) bytes).")
         case .frame(let bytes):
             do {
                 take(try PeerFrameCoding.decode(bytes))
@@ -146,7 +146,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         case .transferEnd(nil) where isSender ? finisher != nil : end == nil: conclude(.success(()))
         case .transferEnd(nil): fail("\(other) ended the transfer before everything was sent.")
         case .transferEnd(let failure?):
-            conclude(.failure(TransferFailure("\(other) ended the transfer: \(failure.cause)")))
+            conclude(.failure(TransferFailure("\(other) ended the transfer. \(failure.cause)")))
             shut(nil)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .consoleEnd, .transferCall, .transferAccepted,
             .transferBytes:
@@ -324,7 +324,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
             context.write(wrapOutboundOut(buffer), promise: written)
         } catch {
             // Our own frames can always be encoded. A test of WireFormat checks this.
-            conclude(.failure(TransferFailure("Internal error in the agent. \(error.message)")))
+            conclude(.failure(TransferFailure("The agent had an internal error. \(error.message)")))
         }
     }
 }

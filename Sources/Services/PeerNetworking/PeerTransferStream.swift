@@ -59,7 +59,7 @@ final class PeerTransferStream: TransferStream {
         } catch let failure as TransferFailure {
             throw failure
         } catch {
-            throw TransferFailure("The transfer failed: \(PeerNetwork.describe(error)).")
+            throw TransferFailure(PeerNetwork.explain("The transfer failed", error))
         }
     }
 }

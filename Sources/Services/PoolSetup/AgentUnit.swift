@@ -36,7 +36,7 @@ package struct AgentUnit: Sendable {
 
     private static func notStarted(_ reason: String) -> SetupError {
         .invalid(
-            cause: "This server is now a member of the pool, but its agent was not started: \(reason).",
+            cause: "This server is now a member of the pool, but its agent was not started, because \(reason).",
             cure: "Look at `journalctl -u \(name)`, then run `systemctl enable --now \(name)`.")
     }
 }

@@ -19,7 +19,7 @@ package struct PoolBootstrap: Sendable {
     package init(setup: ServerSetup, poolName: String, storage: any StorageFounding) throws(SetupError) {
         guard NameRule.accepts(poolName, longest: 63) else {
             throw .invalid(
-                cause: "A pool cannot be named \(poolName.prefix(80)).",
+                cause: "A pool cannot be named \"\(poolName.prefix(80))\".",
                 cure: "Choose a --name of 1 to 63 letters, digits, dots, dashes and underscores.")
         }
         self.setup = setup

@@ -117,13 +117,13 @@ extension PoolRecover {
         let others = recovery.lostServers.map(\.name.text).joined(separator: ", ")
         let time = QuantityText.time(APITime(milliseconds: recovery.lastChange.milliseconds))
         return """
-            Pool \(poolName) will start again on server \(recovery.server.name) alone, without \(others).
+            Pool "\(poolName)" will start again on server \(recovery.server.name) alone, without \(others).
             The log of server \(recovery.server.name) ends with term \(recovery.lastTerm), index \(recovery.lastIndex), \(time).
             Changes that only the other servers had will be lost.
             If several servers still work, run this command on each of them first, without confirming. Then confirm only on the server \
             with the highest term. If the terms are equal, choose the server with the highest index.
-            Virtual machines that are placed on the other servers: \(recovery.machinesElsewhere). They stay Unknown until you declare \
-            these servers dead.
+            The other servers have \(recovery.machinesElsewhere) of the virtual machines. These machines stay Unknown until you declare \
+            their servers dead.
             Never start the agents of the other servers with their old data. Remove these servers from the pool, then join them again.
 
             """
@@ -142,7 +142,7 @@ extension PoolRecover {
         let names = recovery.lostServers.map(\.name.text)
         let steps = names.map { "  ovm server declare-dead \($0)\n  ovm server remove \($0)" }.joined(separator: "\n")
         return """
-            Server \(recovery.server.name) is the only voting server of pool \(poolName) now.
+            Server \(recovery.server.name) is the only voting server of pool "\(poolName)" now.
             When its agent runs, declare the other servers dead, and remove them:
             \(steps)
             """

@@ -31,7 +31,7 @@ package struct ServerSetup: Sendable {
     ) throws(SetupError) {
         guard let serverName = ServerName(name) else {
             throw .invalid(
-                cause: "A server cannot be named \(name.prefix(80)).",
+                cause: "A server cannot be named \"\(name.prefix(80))\".",
                 cure: "Choose a --server-name of 1 to 63 letters, digits, dots, dashes and underscores.")
         }
         self.directory = directory
@@ -53,7 +53,8 @@ package struct ServerSetup: Sendable {
     private static func address(_ text: String, option: String) throws(SetupError) -> NetworkAddress {
         guard let address = NetworkAddress(text) else {
             throw .invalid(
-                cause: "\(text.prefix(80)) is not HOST:PORT.", cure: "Set \(option) to an address and port that other servers can reach.")
+                cause: "The address \"\(text.prefix(80))\" does not have the form HOST:PORT.",
+                cure: "Set \(option) to an address and port that other servers can reach.")
         }
         return address
     }

@@ -25,7 +25,7 @@ package enum SetupError: Error, Hashable, Sendable {
         case .certificate(let error): error.message
         case .invalid(let cause, let cure): "\(cause) \(cure)"
         case .cannotListen(let address, let obstacle):
-            "Cannot listen on \(address): \(obstacle.cause). \(obstacle.cure), or choose another address."
+            "This server cannot listen on \(address), because \(obstacle.cause). \(obstacle.cure), or choose another address."
         case .refused(let words): words
         case .pool(let error): error.message
         }

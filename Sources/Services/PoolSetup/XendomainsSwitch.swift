@@ -19,7 +19,7 @@ package struct XendomainsSwitch: Sendable {
         guard service.isOn else { return nil }
         if let reason = systemctl.run(XendomainsService.switchOffArguments) {
             throw .invalid(
-                cause: "This server is now a member of the pool, but the xendomains service could not be disabled: \(reason).",
+                cause: "This server is now a member of the pool, but the xendomains service could not be disabled, because \(reason).",
                 cure: "Run `\(XendomainsService.switchOffCommand)`, then `systemctl enable --now \(AgentUnit.name)`.")
         }
         return """

@@ -96,7 +96,7 @@ struct StorageClientTests {
         }
     }
 
-    @Test("a disk is attached by its name under a free device; a CD image belongs into a drive")
+    @Test("a disk is attached by its name under a free device; an ISO file belongs into a drive")
     func attachesByName() async throws {
         let disk = try Self.volume("data", path: "/OVS/disks/data.img")
         let image = try Self.volume("debian", kind: "iso", path: "/OVS/iso/debian.iso")
@@ -117,7 +117,7 @@ struct StorageClientTests {
             let bodies = server.heard.filter { !$0.body.isEmpty }.map(\.body)
             #expect(bodies == [#"{"disk":"/OVS/disks/data.img,raw,xvdc,w!"}"#, #"{"path":"/OVS/iso/debian.iso"}"#])
             #expect(wrong?.message.contains("`ovm vm cd insert web01 debian`") == true)
-            #expect(missing?.message.contains("Did you mean debian?") == true)
+            #expect(missing?.message.contains("Did you mean \"debian\"?") == true)
         }
     }
 

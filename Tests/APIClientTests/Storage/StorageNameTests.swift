@@ -2,7 +2,7 @@ import Testing
 
 @testable import APIClient
 
-@Suite("Names of disks, CD images and files")
+@Suite("Names of disks, ISO files and files")
 struct StorageNameTests {
     @Test(
         "a volume is named like its file, with the characters that the pool accepts",

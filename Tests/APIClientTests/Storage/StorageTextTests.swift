@@ -31,7 +31,7 @@ struct StorageTextTests {
         #expect(VolumeText.table(of: bad).text.contains("CAUSE") && VolumeText.table(of: bad).text.contains("The disk is full."))
     }
 
-    @Test("CD images have a column for their approval, and a mixed list has one for the kind")
+    @Test("ISO files have a column for their approval, and a mixed list has one for the kind")
     func listsImages() {
         let volumes = [Self.volume("debian", kind: "iso", approved: true), Self.volume("win", kind: "iso")]
 
@@ -51,7 +51,7 @@ struct StorageTextTests {
                     canClone: true, servers: servers, volumeCount: 0))
         }
 
-        #expect(added(["alpha", "bravo"]) == "Repository OVS is ready with 2 GiB free. Servers: alpha, bravo.")
+        #expect(added(["alpha", "bravo"]) == "Repository \"OVS\" is ready with 2 GiB free. These servers see it: alpha, bravo.")
         #expect(added(["alpha"]).contains("Only server alpha sees it"))
     }
 
@@ -71,7 +71,7 @@ struct StorageTextTests {
         #expect(found.files.map(\.file) == ["disks/old.img"] && found.missing == ["lost"])
         #expect(all.files.count == 2)
         #expect(text.contains(#/OVS +disks\/old.img +4.7 GiB +4 KiB/#) && text.contains("1 file belongs to no known disk"), "\(text)")
-        #expect(text.contains("no files for these volumes: lost."), "\(text)")
+        #expect(text.contains("is missing these disks or ISO files: lost."), "\(text)")
         #expect(clean.text(in: TextStyle()) == "No unknown files were found.\n")
     }
 

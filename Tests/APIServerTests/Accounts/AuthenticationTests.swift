@@ -159,7 +159,7 @@ struct WritingTests {
         #expect(notTaken.headers["Retry-After"] == "1")
         #expect(unknown.status == 504)
         #expect(unknown.problem?.type == "urn:ovm:problem:outcome-unknown")
-        #expect(unknown.problem?.detail.contains("no answer came within 10 s.") == true)
+        #expect(unknown.problem?.detail.contains("No answer came within 10 s.") == true)
     }
 
     @Test("a repeated request with the same key is carried out once, and gets the same answer")

@@ -21,6 +21,9 @@ struct RefusalTextTests {
 
         let answer = try await scene.send("PATCH", "/v1/vms/web01", #"{"virtualCPUs": 0}"#)
 
-        #expect(answer.problem?.detail == "The number of virtual CPUs cannot be 0. Choose 1 to 512.", "\(answer.text)")
+        #expect(
+            answer.problem?.detail
+                == "A virtual machine can have 1 to 512 virtual CPUs, but the request has 0. Choose a number in this range.",
+            "\(answer.text)")
     }
 }

@@ -125,7 +125,7 @@ struct DeviceRouteTests {
     @Test(
         "invalid, existing and unknown devices are refused",
         arguments: [
-            ("POST", "/v1/vms/web01/disks", #"{"disk": "/OVS/a.img,raw"}"#, 422, "without a virtual device"),
+            ("POST", "/v1/vms/web01/disks", #"{"disk": "/OVS/a.img,raw"}"#, 422, "has no virtual device"),
             ("POST", "/v1/vms/web01/disks", #"{"disk": "/OVS/a.img,raw,xvda,w"}"#, 409, "Disk xvda already exists"),
             ("POST", "/v1/vms/web01/interfaces", #"{"interface": "mac=x"}"#, 422, "MAC address"),
             ("POST", "/v1/vms/web01/interfaces", #"{"bridge": "xenbr0"}"#, 400, "is missing the key"),

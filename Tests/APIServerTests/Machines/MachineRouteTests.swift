@@ -13,8 +13,8 @@ struct MachineRouteTests {
     @Test(
         "a write to an unknown name gets the most similar name, with and without a key",
         arguments: [
-            ("POST", "/v1/vms/wbe01/start", #"There is no virtual machine "wbe01". Did you mean web01? For a list, use GET /v1/vms."#),
-            ("DELETE", "/v1/servers/alhpa", #"There is no server "alhpa". Did you mean alpha? For a list, use GET /v1/servers."#),
+            ("POST", "/v1/vms/wbe01/start", #"There is no virtual machine "wbe01". Did you mean "web01"? For a list, use GET /v1/vms."#),
+            ("DELETE", "/v1/servers/alhpa", #"There is no server "alhpa". Did you mean "alpha"? For a list, use GET /v1/servers."#),
             ("DELETE", "/v1/rules/x", #"There is no rule "x". For a list, use GET /v1/rules."#),
         ])
     func namesWhatIsUnknown(method: String, path: String, detail: String) async throws {
@@ -335,7 +335,7 @@ struct MachineRouteTests {
         let start = try await scene.send("POST", "/v1/vms/web01/start")
 
         #expect(off == nil)
-        #expect(start.problem?.detail.contains("it is Unknown, because server beta is unreachable") == true)
+        #expect(start.problem?.detail.contains("it is Unknown. Server beta is unreachable") == true)
         #expect(try await obstacle() == start.problem?.detail)
         #expect(try await obstacle("?without=beta") == nil)
     }

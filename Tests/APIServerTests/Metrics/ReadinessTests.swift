@@ -52,7 +52,7 @@ struct ReadinessTests {
         await scene.gateway.beginStop()
         let answer = try await scene.send("GET", "/readyz", as: nil)
 
-        #expect(answer.status == 503 && answer.problem?.detail.contains("its agent is stopping") == true, "\(answer.text)")
+        #expect(answer.status == 503 && answer.problem?.detail.contains("Its agent is stopping") == true, "\(answer.text)")
         #expect(answer.headers["Retry-After"] == "1")
     }
 
@@ -66,8 +66,8 @@ struct ReadinessTests {
         await scene.gateway.loseMaster()
         let masterless = try await scene.send("GET", "/readyz", as: nil)
 
-        #expect(unheard.status == 503 && unheard.problem?.detail.contains("no majority of the servers answers") == true)
-        #expect(masterless.status == 503 && masterless.problem?.detail.contains("it has no contact with a Server Pool Master") == true)
+        #expect(unheard.status == 503 && unheard.problem?.detail.contains("No majority of the servers answers") == true)
+        #expect(masterless.status == 503 && masterless.problem?.detail.contains("It has no contact with a Server Pool Master") == true)
     }
 
     @Test("a server that has not applied any entry yet is not ready")

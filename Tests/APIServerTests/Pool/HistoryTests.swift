@@ -163,10 +163,10 @@ struct HistoryTests {
                     entries: [
                         ChangeEntryDocument(
                             index: index + 1, time: time, principal: "operator admin", reason: "it swaps", kind: "vm-changed",
-                            message: "Virtual machine web02 was changed: memory from 1024 MiB to 2048 MiB."),
+                            message: "Virtual machine web02 was changed. Its memory goes from 1024 MiB to 2048 MiB."),
                         ChangeEntryDocument(
                             index: index + 2, time: time, principal: "operator ulla", reason: nil, kind: "tag-set",
-                            message: "Tag owner was set on virtual machine web02."),
+                            message: "Tag \"owner\" was set on virtual machine web02."),
                     ]))
         #expect(diff.objects[0].fields.map(\.name) == ["inMaintenance", "status"])
         #expect(diff.objects[1].fields.contains(FieldDiffDocument(name: "name", before: "web01", after: nil)))

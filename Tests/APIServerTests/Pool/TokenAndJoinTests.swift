@@ -160,9 +160,9 @@ struct TokenAndJoinTests {
         let key = try PrivateKey.generate()
         let other = try request(token, key: try PrivateKey.generate(), name: "delta")
         let cases: [(ProblemKind, String, (inout JoinRequestDocument) -> Void)] = [
-            (.clockDifference, "31000 ms ahead", { $0.time = APITime(milliseconds: FakeClock.start + 31_000) }),
+            (.clockDifference, "31 s ahead", { $0.time = APITime(milliseconds: FakeClock.start + 31_000) }),
             (.clockDifference, "behind", { $0.time = APITime(milliseconds: FakeClock.start - 31_000) }),
-            (.wrongPool, "is for pool", { $0.pool = "00000000-0000-0000-0000-000000000001" }),
+            (.wrongPool, "for another pool", { $0.pool = "00000000-0000-0000-0000-000000000001" }),
             (.tokenRefused, "secret is wrong", { $0.secret = String(repeating: "A", count: 43) }),
             (.tokenRefused, "incomplete or damaged", { $0.secret = "short" }),
             (.tokenRefused, "does not know join token 999", { $0.tokenID = 999 }),

@@ -74,7 +74,7 @@ struct RuleRouteTests {
         #expect(rule.machines == ["web02", "web03"] && rule.tags == ["zone"])
         #expect(rule.members?.map(\.machine) == ["web02", "web03"])
         #expect(try await scene.send("PATCH", "/v1/rules/spread", #"{"removeMachines": ["web09"]}"#).problem?.refusal == "rule-membership")
-        #expect(try await scene.send("PATCH", "/v1/rules/sprad", "{}").problem?.detail.contains("Did you mean spread?") == true)
+        #expect(try await scene.send("PATCH", "/v1/rules/sprad", "{}").problem?.detail.contains("Did you mean \"spread\"?") == true)
         #expect(try await scene.send("PATCH", "/v1/rules/spread", "{}", as: "vera").status == 403)
     }
 
@@ -136,7 +136,8 @@ struct RuleRouteTests {
         #expect(refused.status == 409)
         #expect(refused.problem?.servers?.map { $0.refusal?.type } == ["not-preferred", "kept-apart"])
         #expect(
-            explained.servers.last?.refusal?.message == "beta hosts web01, which must stay apart from this virtual machine (rule spread).")
+            explained.servers.last?.refusal?.message
+                == "beta hosts web01, which must stay apart from this virtual machine (rule \"spread\").")
     }
 
     @Test("an explanation lists the soft rules that would be broken with the score")
@@ -152,7 +153,7 @@ struct RuleRouteTests {
         #expect(explained.servers.map(\.server) == ["alpha", "beta"])
         #expect(
             explained.servers.map(\.brokenRules) == [
-                nil, [BrokenRuleDocument(rule: "apart", message: "beta breaks the soft rule apart, because it hosts web01.")],
+                nil, [BrokenRuleDocument(rule: "apart", message: "beta breaks the soft rule \"apart\", because it hosts web01.")],
             ])
     }
 
@@ -187,7 +188,7 @@ struct RuleRouteTests {
         #expect(
             try await scene.send("POST", "/v1/rules", #"{"name": "x", "kind": "affinity", "machines": ["web01", "web9"]}"#).status == 404)
         #expect(try await scene.send("POST", "/v1/rules", opposite, as: "vera").status == 403)
-        #expect(try await scene.send("GET", "/v1/rules/sprad").problem?.detail.contains("Did you mean spread?") == true)
+        #expect(try await scene.send("GET", "/v1/rules/sprad").problem?.detail.contains("Did you mean \"spread\"?") == true)
     }
 
     @Test("repeated requests with the same key create and delete a rule once")

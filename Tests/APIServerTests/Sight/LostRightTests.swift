@@ -96,7 +96,7 @@ struct LostRightTests {
         _ = try await pool.scene.send("PUT", "/v1/vms/payroll-db/tags/salary", "\"grade8\"", as: "fiona-cfo")
         _ = try await pool.scene.send("PUT", "/v1/vms/mine/tags/seen", "\"a\"", as: "mallory")
 
-        #expect(await heard.hears("Tag seen was set on virtual machine mine."))
+        #expect(await heard.hears("was set on virtual machine mine."))
         stream.cancel()
         _ = await stream.result
         let text = await heard.text

@@ -22,7 +22,7 @@ struct MachineDraftTests {
         return try #require(try answer.document(TemplateDocument.self).configuration)
     }
 
-    @Test("an installation from a CD image gets an hvm machine with a new disk, a display and a network interface")
+    @Test("an installation from an ISO file gets an hvm machine with a new disk, a display and a network interface")
     func installs() async throws {
         try await storage.make(#"{"name": "debian", "kind": "iso", "url": "https://example.org/debian.iso"}"#)
 

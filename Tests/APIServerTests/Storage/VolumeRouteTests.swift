@@ -106,7 +106,7 @@ struct VolumeRouteTests {
         #expect(answer.status == 400 && answer.problem?.kind == .badRequest, "\(answer.text)")
     }
 
-    @Test("a CD image of a user can be used by others after a manager has approved it")
+    @Test("an ISO file of a user can be used by others after a manager has approved it")
     func approves() async throws {
         let storage = try await StorageScene()
         let made = try await storage.scene.send(
@@ -178,7 +178,7 @@ struct VolumeRouteTests {
         let shown = try await storage.show("data")
 
         #expect(before.status == "ready" && list.map(\.status) == ["missing", "ready"] && shown.status == "missing")
-        #expect(shown.cause?.hasSuffix("or delete the volume: `ovm disk rm data`.") == true, "\(shown.cause ?? "")")
+        #expect(shown.cause?.hasSuffix("or delete the disk from the pool: `ovm disk rm data`.") == true, "\(shown.cause ?? "")")
     }
 
     @Test("the files of a repository are listed with their volumes; a user sees only known files")

@@ -3,7 +3,7 @@ import Foundation
 import Glibc
 import PoolModel
 
-/// The files of a CD image for cloud-init's data source NoCloud.
+/// The files of an ISO file for cloud-init's data source NoCloud.
 ///
 /// They are JSON, which is also YAML. So the encoder quotes every text, and no value can add a key.
 struct FirstBootDocuments {
@@ -44,7 +44,7 @@ struct FirstBootDocuments {
         let ethernets: [String: Interface]
     }
 
-    /// In the order of the CD image.
+    /// In the order of the ISO file.
     let files: [(name: String, text: String)]
 
     /// - Parameter instance: a new identifier. cloud-init configures the guest again when it changes.
@@ -107,7 +107,7 @@ struct FirstBootDocuments {
 }
 
 extension Sandbox.Job {
-    /// Makes a CD image of files in a folder.
+    /// Makes an ISO file of files in a folder.
     static func makeCD(of files: [String], in folder: String, to draft: String) -> Sandbox.Job {
         Sandbox.Job(
             program: "/usr/bin/xorriso", package: "xorriso",

@@ -43,7 +43,7 @@ struct ImageHeader: Hashable, Sendable {
         try ForeignFormat.refuse(image, start: start)
         guard image.length > 0, image.length % sectorBytes == 0 else {
             throw image.refusal(
-                "is not a disk image: its size is not a multiple of 512 bytes",
+                "is not a disk image. Its size is not a multiple of 512 bytes",
                 "Upload an OVA file, or a disk image in the format raw, qcow2, VMDK, VHD or VHDX.")
         }
         return .raw
@@ -82,7 +82,7 @@ private struct ForeignFormat {
         ForeignFormat(
             [0x28, 0xB5, 0x2F, 0xFD], "is compressed with Zstandard", "Decompress it with `unzstd FILE`, then upload the result."),
         ForeignFormat("PK".utf8 + [3, 4], "is a ZIP file", "Unpack it with `unzip FILE`, then upload the disk image."),
-        ForeignFormat("CD001".utf8, at: 0x8001, "is a CD image", "Upload it with `ovm iso upload`."),
+        ForeignFormat("CD001".utf8, at: 0x8001, "is an ISO file", "Upload it with `ovm iso upload`."),
         ForeignFormat("# Disk Descr".utf8, manyFiles, convertAll),
         ForeignFormat("COWD".utf8, manyFiles, convertAll),
         ForeignFormat([0x7F, 0x10, 0xDA, 0xBE], at: 0x40, "is a disk image of VirtualBox (VDI)", convert),

@@ -27,7 +27,7 @@ struct PackageManifest {
     func check(_ archive: TarArchive, while isWanted: () -> Bool) throws(VolumeError) {
         for entry in entries {
             guard let file = archive.file(entry.file) else {
-                throw VolumeError(.other, "The package lacks the file \(PlainText.shown(entry.file)). \(Self.advice)")
+                throw VolumeError(.other, "The OVA file does not contain \(PlainText.shown(entry.file)). \(Self.advice)")
             }
             let digest = RunningDigest(entry.algorithm)
             var offset: Int64 = 0
@@ -42,5 +42,5 @@ struct PackageManifest {
         }
     }
 
-    private static let advice = "Upload the whole package again, or export the machine again."
+    private static let advice = "Upload the whole OVA file again, or export the machine again."
 }

@@ -35,7 +35,7 @@ final class DraftFile: Sendable {
     /// Makes the file one hole of the full size.
     func clear() throws(VolumeError) {
         guard ftruncate(descriptor, 0) == 0, ftruncate(descriptor, off_t(bytes)) == 0 else {
-            throw .system("create \(path) with \(bytes) bytes", errno)
+            throw .system("extend \(path) to \((bytes + 1_048_575) >> 20) MiB", errno)
         }
     }
 

@@ -55,7 +55,7 @@ struct Sandbox: Sendable {
         try run(job, check: check) { (part) throws(VolumeError) in
             guard output.count + part.count <= Self.outputLimit else {
                 throw VolumeError(
-                    .other, "The disk image cannot be read: \(job.program) printed too much output. Choose another disk image.")
+                    .other, "The disk image cannot be read, because \(job.program) printed too much output. Choose another disk image.")
             }
             output += part
         }
@@ -89,7 +89,7 @@ struct Sandbox: Sendable {
         guard end.status != 0 else { return }
         let isFull = ["No space left on device", "Disk quota exceeded"].contains { end.errors.contains($0) }
         guard !isFull else {
-            throw VolumeError(.full, "The storage is full. Delete volumes that nobody uses, then try again.")
+            throw VolumeError(.full, "The storage is full. Delete unused disks or ISO files, then try again.")
         }
         let name = program.split(separator: "/").last ?? ""
         // The first line has the cause. Later ones only repeat it.

@@ -20,7 +20,7 @@ extension FolderEngine {
         if let original {
             let source = try open(original)
             guard try source.status().bytes <= bytes else {
-                throw .other("\(source.path) is larger than the new volume. Choose a larger size for the new volume, then try again.")
+                throw .other("\(source.path) is larger than the new disk. Choose a larger size, then try again.")
             }
             isShared = try CloningTrials.clone(source, to: draft)
         }
@@ -87,7 +87,7 @@ extension FolderEngine {
         guard status.isFile, let note = try note(of: location), note.job == job.number else {
             throw .other(
                 """
-                The file \(location.path) already exists. Choose another name for the new volume, or check the repository with \
+                The file \(location.path) already exists. Choose another name, or check the repository with \
                 `ovm storage check`.
                 """)
         }

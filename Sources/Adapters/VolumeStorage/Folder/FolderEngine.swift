@@ -22,7 +22,7 @@ struct FolderEngine: FileEngine {
         guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
             throw .other(
                 """
-                A server cannot find the repository \(place.identity) at \(place.location). `ovm storage ls` shows which servers \
+                A server cannot find the repository at \(place.location). `ovm storage ls` shows which servers \
                 have access. Mount the storage on the servers without access.
                 """)
         }
@@ -78,7 +78,7 @@ struct FolderEngine: FileEngine {
                 .full,
                 """
                 \(place.location) is too full (\(space.free >> 20) MiB free). \(need) \(space.reserve >> 20) MiB must stay free for \
-                running machines. Delete volumes that nobody uses, then try again.
+                running machines. Delete unused disks or ISO files, then try again.
                 """))
     }
 
@@ -94,7 +94,7 @@ struct FolderEngine: FileEngine {
     /// Returns nil if the folder of the volume does not exist.
     func find(_ file: String, making: Bool = false) throws(StorageStop) -> Location? {
         guard let file = VolumeFile(file) else {
-            throw .other("\"\(file)\" is not a valid path for a volume. No part of the path may begin with a dot.")
+            throw .other("\"\(file)\" is not a valid path for a disk or an ISO file. No part of the path may begin with a dot.")
         }
         var folder = try openRoot()
         for name in file.folders {

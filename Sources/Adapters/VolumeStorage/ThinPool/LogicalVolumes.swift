@@ -33,7 +33,7 @@ struct LogicalVolumes: Sendable {
         var output: [UInt8] = []
         let end = try ChildProgram(path: program, arguments: arguments).run(within: Self.time, stop) { (part) throws(StorageStop) in
             guard output.count + part.count <= Self.outputLimit else {
-                throw .other("LVM lists too many volumes in \(group). Delete some, then try again.")
+                throw .other("LVM lists too many logical volumes in \(group). Delete some, then try again.")
             }
             output += part
         }
@@ -43,7 +43,7 @@ struct LogicalVolumes: Sendable {
 
     private static func refusal(_ errors: String, _ action: String) -> StorageStop {
         let reason = errors.split(separator: "\n").map { $0.drop { $0 == " " } }.filter { !$0.hasPrefix("WARNING") }.joined(separator: " ")
-        let message = "LVM refused to \(action): \(reason.isEmpty ? "it gave no reason" : reason)."
+        let message = "LVM refused to \(action)\(reason.isEmpty ? " and gave no reason" : ": \(reason)")."
         return .other("\(message) Look at the volume group with `lvs` on the server, then try again.")
     }
 

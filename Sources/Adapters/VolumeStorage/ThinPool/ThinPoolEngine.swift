@@ -56,7 +56,7 @@ struct ThinPoolEngine: StorageEngine {
         guard let pool = try thinPool(), identity(of: pool) == place.identity else {
             throw .other(
                 """
-                A server cannot find the repository \(place.identity) in the thin pool \(place.location). `ovm storage ls` shows \
+                A server cannot find the repository in the thin pool \(place.location). `ovm storage ls` shows \
                 which servers have access. On the servers without access, check the thin pool with `lvs`.
                 """)
         }
@@ -90,7 +90,7 @@ struct ThinPoolEngine: StorageEngine {
                 .full,
                 """
                 The thin pool \(place.location) is \(Int(pool.used)) % full, \(need). \
-                Delete volumes that nobody uses, or extend the thin pool, then try again.
+                Delete unused disks or extend the thin pool, then try again.
                 """))
     }
 
@@ -112,7 +112,7 @@ struct ThinPoolEngine: StorageEngine {
     /// Returns the volumes of the pool, after checks of the repository and of the name.
     private func volumes(for file: String) throws(StorageStop) -> [LogicalVolumes.Volume] {
         guard Self.isName(file), !Self.isReserved(file) else {
-            throw .other("LVM does not allow the volume name \"\(file)\". Choose another name.")
+            throw .other("LVM does not allow the disk name \"\(file)\". Choose another name.")
         }
         _ = try requirePool()
         return try lvm.volumes()
@@ -132,7 +132,7 @@ struct ThinPoolEngine: StorageEngine {
         guard volume.tags.contains("\(Self.jobTag)\(job)") else {
             throw .other(
                 """
-                The logical volume \(lvm.group)/\(file) already exists. Choose another name for the new volume, or check the repository \
+                The logical volume \(lvm.group)/\(file) already exists. Choose another name for the new disk, or check the repository \
                 with `ovm storage check`.
                 """)
         }
@@ -162,7 +162,7 @@ struct ThinPoolEngine: StorageEngine {
                     "lvcreate", "--yes", "--type", "thin", "--virtualsize", "\(max(1, bytes))b", "--addtag", tag, "--name", name,
                     "--thinpool",
                     lvm.pool, lvm.group,
-                ], to: "create the volume \(file)")
+                ], to: "create the disk \"\(file)\"")
         }
         return VolumeDraft(file: try openDevice(name, O_RDWR), isShared: original != nil)
     }
@@ -186,7 +186,7 @@ struct ThinPoolEngine: StorageEngine {
         try openDevice(name, O_RDWR).sync()
         try stop.check()
         // LVM never renames to a name that exists.
-        try lvm.run(["lvrename", lvm.group, name, file], to: "rename the new volume to \(file)")
+        try lvm.run(["lvrename", lvm.group, name, file], to: "rename the new disk to \"\(file)\"")
         guard let findings = try finished(file, attempt.job, lvm.volumes()) else { throw .cancelled }
         return findings
     }
@@ -211,7 +211,7 @@ struct ThinPoolEngine: StorageEngine {
 
     private func require(_ file: String) throws(StorageStop) -> LogicalVolumes.Volume {
         guard let volume = try volumes(for: file).first(where: { $0.name == file }) else {
-            throw .other("The logical volume \(lvm.group)/\(file) does not exist. Look at the volumes with `ovm storage check`.")
+            throw .other("The logical volume \(lvm.group)/\(file) does not exist. Check the repository with `ovm storage check`.")
         }
         return volume
     }

@@ -64,7 +64,7 @@ struct FileDownload {
             last = lines.dropLast().joined(separator: " ")
             guard end.status == Self.notConnected else { break }
         }
-        throw .other("The download failed: \(last.isEmpty ? "curl gave no reason" : last). Check the address, then try again.")
+        throw .other("The download failed\(last.isEmpty ? "" : ": \(last)"). Check the address, then try again.")
     }
 
     /// The options that are not secret. curl follows no redirect by itself, because it would not check the next address.

@@ -123,7 +123,7 @@ final class Upload: Sendable {
         case .success(let result): try result.get()
         case .failure(.cancelled), .failure(.refused): throw .cancelled
         case .failure(.timedOut):
-            throw .other("After \(received) of \(total) bytes, no data arrived for \(pause.components.seconds) s. Upload the file again.")
+            throw .other("The upload failed, because no data arrived for \(pause.components.seconds) s. Upload the file again.")
         }
     }
 

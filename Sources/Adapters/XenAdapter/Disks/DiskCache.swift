@@ -53,7 +53,7 @@ package enum DiskCache {
 
 /// The reason why a disk was not synced.
 package struct DiskFailure: Error, Hashable, Sendable {
-    /// The reason as a part of a sentence.
+    /// The reason as a sentence.
     package let reason: String
     /// Whether the kernel tried to write the blocks and gave up. It does not write them later.
     package let isFinal: Bool

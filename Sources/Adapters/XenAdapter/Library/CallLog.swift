@@ -27,7 +27,7 @@ final class CallLog: Sendable {
         lines.withLock { lines in
             guard let first = lines.first else { return nil }
             guard let last = lines.last, last != first else { return first }
-            return "\(first); then: \(last)"
+            return "\(first); \(last)"
         }
     }
 

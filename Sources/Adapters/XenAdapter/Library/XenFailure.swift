@@ -4,7 +4,7 @@ struct XenFailure: Error, Hashable, Sendable {
     let action: String
     /// libxl's error code (`libxl_error`), or nil if no call of libxl failed.
     let code: Int32?
-    /// The reason as a part of a sentence.
+    /// The reason, in whole sentences.
     let reason: String
 
     /// Creates a failure that does not come from libxl.
@@ -14,13 +14,16 @@ struct XenFailure: Error, Hashable, Sendable {
         self.reason = reason
     }
 
+    /// Creates the failure of a system call.
+    init(_ action: String, systemMessage: String) { self.init(action, reason: "The system reported: \(systemMessage).") }
+
     /// Creates a failure of libxl.
     init(_ action: String, code: Int32, name: String, log: String?) {
         self.action = action
         self.code = code
-        reason = log.map { "\($0) (\(name))" } ?? "libxl returned \(name)"
+        reason = log.map { "libxl reported: \($0) (\(name))." } ?? "libxl returned \(name) without details."
     }
 
-    /// The failure as a sentence.
-    var sentence: String { "Xen could not \(action): \(reason)." }
+    /// The failure and its reason, in whole sentences.
+    var sentence: String { "Xen could not \(action). \(reason)" }
 }

@@ -8,7 +8,7 @@ package enum XenUnavailable: Error, Hashable, Sendable {
     case functionMissing(library: String, function: String)
     /// The kernel cannot close the agent's files in programs started by libxl.
     case kernelTooOld
-    /// libxl was loaded but does not answer.
+    /// libxl was loaded but does not answer. The reason is in whole sentences.
     case noAnswer(reason: String)
 
     /// Whether the reason may pass by itself, because Xen's modules and services are still starting after a boot.
@@ -22,11 +22,11 @@ package enum XenUnavailable: Error, Hashable, Sendable {
     /// The cause as a sentence.
     package var cause: String {
         switch self {
-        case .noHypervisor(let paths): "Xen is not running on this server: \(paths.joined(separator: " and ")) do not exist."
+        case .noHypervisor(let paths): "Xen is not running on this server. The kernel has no \(paths.joined(separator: " or "))."
         case .libraryMissing(let name, let reason): "Xen's library \(name) cannot be opened: \(reason)."
-        case .functionMissing(let library, let function): "Xen's library \(library) has the wrong version: it lacks \(function)."
-        case .kernelTooOld: "The kernel of Domain-0 is too old: it lacks the system call close_range."
-        case .noAnswer(let reason): "Xen does not answer: \(reason)."
+        case .functionMissing(let library, let function): "Xen's library \(library) has the wrong version. It lacks \(function)."
+        case .kernelTooOld: "The kernel of Domain-0 is too old. It lacks the system call close_range."
+        case .noAnswer(let reason): "Xen does not answer. \(reason)"
         }
     }
 
@@ -34,7 +34,7 @@ package enum XenUnavailable: Error, Hashable, Sendable {
     package var cure: String {
         switch self {
         case .noHypervisor: "Boot this server with Xen and run ovm in Domain-0, as root."
-        case .libraryMissing, .functionMissing: "Install Xen 4.17's libraries (on Debian 12: apt-get install libxenmisc4.17)."
+        case .libraryMissing, .functionMissing: "Install Xen 4.17's libraries. On Debian 12, run `apt-get install libxenmisc4.17`."
         case .kernelTooOld: "Boot Domain-0 with Linux 5.11 or newer."
         case .noAnswer: "Run ovm in Domain-0, as root, and check that xenstored runs."
         }

@@ -44,7 +44,7 @@ package struct BootPlan: Hashable, Sendable {
         // Old files name the firmware as the kernel. libxl chooses the same firmware by itself.
         if let path = kernel, path.split(separator: "/").last == "hvmloader" { kernel = nil }
         if bootloader != nil {
-            keys.warn("bootloader", "The key `bootloader` is ignored: an hvm machine boots from its firmware.")
+            keys.warn("bootloader", "The key `bootloader` is ignored, because an hvm machine boots from its firmware.")
             bootloader = nil
         }
     }

@@ -96,7 +96,7 @@ struct ConfigurationKeys {
     }
 
     mutating func warnShape(_ key: String, _ expected: String) {
-        warn(key, isUnused: true, "The key `\(key)` is ignored: its value is not \(expected).")
+        warn(key, isUnused: true, "The key `\(key)` is ignored, because its value is not \(expected).")
     }
 
     /// Returns all warnings in the order of the text, including those about unused keys.
@@ -140,14 +140,14 @@ enum KeyReason {
         case "device_model":
             return "The key `device_model` is ignored, as in xl. Use `device_model_override` to choose another device model."
         case _ where hardwareOnly.contains(key) && type != .hvm:
-            return "The key `\(key)` is ignored: it applies to hvm machines only, and this machine is \(type.rawValue)."
-        case "timer_mode" where type == .pv: return "The key `timer_mode` is ignored: Xen has no timer modes for pv machines."
-        case "e820_host": return "The key `e820_host` is ignored: it applies to pv machines only, and this machine is \(type.rawValue)."
+            return "The key `\(key)` is ignored. It applies to hvm machines only, and this machine is \(type.rawValue)."
+        case "timer_mode" where type == .pv: return "The key `timer_mode` is ignored, because Xen has no timer modes for pv machines."
+        case "e820_host": return "The key `e820_host` is ignored. It applies to pv machines only, and this machine is \(type.rawValue)."
         case _ where key.hasPrefix("pvshim"):
-            return "The key `\(key)` is ignored: it applies to pvh machines only, and this machine is \(type.rawValue)."
+            return "The key `\(key)` is ignored. It applies to pvh machines only, and this machine is \(type.rawValue)."
         default:
             return
-                "The key `\(ForeignText.shown(key, longest: 80))` is ignored: ovm does not support it. The key stays in the configuration."
+                "The key `\(ForeignText.shown(key, longest: 80))` is ignored, because ovm does not support it. It stays in the vm.cfg."
         }
     }
 }

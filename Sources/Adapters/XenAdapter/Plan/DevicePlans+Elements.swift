@@ -37,13 +37,13 @@ extension XenRefusal {
             throw XenRefusal(cause: "The device settings contain a zero byte.", cure: "Remove the zero byte.")
         }
         do throws(DomainConfigurationError) { return try read(element) } catch {
-            throw XenRefusal(cause: "The device settings cannot be read: found \(error.found).", cure: "Write \(error.expected).")
+            throw XenRefusal(cause: "The device settings cannot be read. \(error.cause)", cure: error.cure)
         }
     }
 
     fileprivate static func configuration(of settings: DomainSettings) throws(XenRefusal) -> DomainConfiguration {
         do throws(DomainConfigurationError) { return try DomainConfigurationText.parse(settings.canonicalText(), file: "vm.cfg") } catch {
-            throw XenRefusal(cause: "The device settings cannot be read: found \(error.found).", cure: "Write \(error.expected).")
+            throw XenRefusal(cause: "The device settings cannot be read. \(error.cause)", cure: error.cure)
         }
     }
 }

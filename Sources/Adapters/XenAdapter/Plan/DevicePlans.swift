@@ -123,7 +123,7 @@ package struct InterfacePlan: Hashable, Sendable {
         guard let script, script.split(separator: "/").last == "vif-openvswitch", let bridge else {
             keys.warn(
                 "vif", element: index,
-                "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored: Xen 4.17 supports VLANs only "
+                "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored. Xen 4.17 supports VLANs only "
                     + "with `script=vif-openvswitch` and a bridge. Without that script, use a bridge that is on the VLAN.")
             return
         }

@@ -101,11 +101,11 @@ package struct HardwarePlan: Hashable, Sendable {
     /// Returns the only screen of the domain. It comes from `vnc` and the related keys, or else from the first `vfb`, as in xm.
     private static func display(_ screens: DisplayPlan.Screens, _ keys: inout ConfigurationKeys) -> DisplayPlan {
         guard screens.isTopGiven else {
-            if screens.framebuffers.count > 1 { keys.warn("vfb", "Only the first screen in `vfb` is used: an hvm machine has one screen.") }
+            if screens.framebuffers.count > 1 { keys.warn("vfb", "Only the first screen in `vfb` is used. An hvm machine has one screen.") }
             return screens.framebuffers.first ?? screens.top
         }
         if !screens.framebuffers.isEmpty {
-            keys.warn("vfb", "The key `vfb` is ignored: an hvm machine has one screen, and `vnc` or a related key already sets it up.")
+            keys.warn("vfb", "The key `vfb` is ignored. An hvm machine has one screen, and `vnc` or a related key already sets it up.")
         }
         return screens.top
     }
@@ -146,7 +146,7 @@ package struct ViridianPlan: Hashable, Sendable {
         case "defaults": isOn = true
         case _ where !Self.features.contains(feature):
             let shown = ForeignText.shown(element, longest: 40)
-            keys.warn("viridian", "The feature `\(shown)` of `viridian` is ignored: Xen does not know it.")
+            keys.warn("viridian", "The feature `\(shown)` of `viridian` is ignored, because Xen does not know it.")
         case _ where element.hasPrefix("!"):
             disabled.append(feature)
             enabled.removeAll { $0 == feature }

@@ -30,8 +30,8 @@ package struct XenDomainPlan: Hashable, Sendable {
             configuration = try DomainConfigurationText.parse(specification.configuration, file: "vm.cfg")
         } catch {
             throw XenRefusal(
-                cause: "The configuration has an error in line \(error.line), column \(error.column): found \(error.found).",
-                cure: "Write \(error.expected).")
+                cause: "The configuration has an error in line \(error.line), column \(error.column). \(error.cause)",
+                cure: error.cure)
         }
         try self.init(
             configuration, name: specification.name.text, uuid: specification.uuid, requirements: specification.requirements)
@@ -92,7 +92,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         for assignment in configuration.assignments where hasZeroByte(assignment.value) {
             throw XenRefusal(
                 cause: "The value of `\(assignment.key)` in line \(assignment.position.line) contains a zero byte.",
-                cure: "Remove the zero byte: Xen's strings cannot contain one.")
+                cure: "Remove the zero byte.")
         }
     }
 

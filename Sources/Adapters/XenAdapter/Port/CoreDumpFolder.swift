@@ -38,8 +38,8 @@ package struct CoreDumpFolder: Sendable {
         if let free = freeBytes(path), free < needed + Self.reserve {
             throw FileFailure(
                 reason: """
-                    the file system of \(path) has \(free >> 20) MiB free, but the dump needs \(needed >> 20) MiB plus a reserve of \
-                    \(Self.reserve >> 20) MiB
+                    The file system of \(path) has \(free >> 20) MiB free, but the dump needs \(needed >> 20) MiB plus a reserve of \
+                    \(Self.reserve >> 20) MiB.
                     """)
         }
         let stem = "\(path)/\(name)-\(Self.stamp(time))"

@@ -71,7 +71,7 @@ package enum DeviceModelUsers {
     }
 
     package static let missing = """
-        the user \(base) is missing, so the device model cannot run restricted. Create the user with \
-        `adduser --system --group --no-create-home --uid \(firstNumber) \(base)`
+        The user \(base) is missing, so the device model cannot run restricted. Create the user with \
+        `adduser --system --group --no-create-home --uid \(firstNumber) \(base)`.
         """
 }

@@ -64,10 +64,10 @@ package struct DraftFile: Hashable, Sendable {
 
 /// The reason why a file could not be written or deleted.
 package struct FileFailure: Error, Hashable, Sendable {
-    /// The reason as a part of a sentence.
+    /// The reason, in whole sentences.
     package let reason: String
 
     package init(reason: String) { self.reason = reason }
 
-    init(_ action: String, _ code: Int32) { reason = "the system refused to \(action): \(String(cString: strerror(code)))" }
+    init(_ action: String, _ code: Int32) { reason = "The system refused to \(action): \(String(cString: strerror(code)))." }
 }

@@ -42,8 +42,8 @@ package struct ImageFile: Hashable, Sendable {
         if let free = DraftFile.freeBytes(folder), free < needed + Self.reserve {
             throw FileFailure(
                 reason: """
-                    \(folder) has \(free >> 20) MiB free, but the guest's memory needs \(needed >> 20) MiB plus a reserve of \
-                    \(Self.reserve >> 20) MiB
+                    The folder \(folder) has \(free >> 20) MiB free, but the guest's memory needs \(needed >> 20) MiB plus a reserve of \
+                    \(Self.reserve >> 20) MiB.
                     """)
         }
         try file.write(body)

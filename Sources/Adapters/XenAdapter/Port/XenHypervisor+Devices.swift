@@ -27,13 +27,13 @@ extension XenHypervisor {
             try released.check([plan])
             return plan
         } catch {
-            throw XenFailure(what, reason: Self.joined(error))
+            throw XenFailure(what, reason: error.message)
         }
     }
 
     private func interface(_ operation: DeviceOperation, _ what: String) throws(XenFailure) -> InterfacePlan {
         do throws(XenRefusal) { return try InterfacePlan(element: operation.element) } catch {
-            throw XenFailure(what, reason: Self.joined(error))
+            throw XenFailure(what, reason: error.message)
         }
     }
 
@@ -43,7 +43,7 @@ extension XenHypervisor {
         let disks = try DiskList(of: domain, what, context, library)
         if let present = disks.position(of: plan.device), let list = disks.list {
             guard disks.isOf(plan.path, present), disks.isWritable(present) == plan.isWritable else {
-                throw XenFailure(what, reason: "the domain already has another disk \(plan.device)")
+                throw XenFailure(what, reason: "The domain already has a different disk as \(plan.device).")
             }
             // A disk served by qemu has no script.
             guard list[present].backend == LIBXL_DISK_BACKEND_PHY else { return }
@@ -55,8 +55,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    the device model (QEMU) runs with restricted privileges and cannot serve this disk. Stop the virtual machine, then \
-                    attach the disk
+                    The device model (QEMU) runs with restricted privileges and cannot serve this disk. Stop the virtual machine, then \
+                    attach the disk.
                     """)
         }
         // Record the disk before the guest can write to it.
@@ -128,8 +128,8 @@ extension XenHypervisor {
         throw XenFailure(
             what,
             reason: """
-                the drive was empty when the virtual machine started, so inserting a medium now would crash the device model (QEMU). Stop \
-                the virtual machine, then insert the medium
+                The drive was empty when the virtual machine started, so inserting a medium now would crash the device model (QEMU). Stop \
+                the virtual machine, then insert the medium.
                 """)
     }
 
@@ -179,7 +179,7 @@ private enum DeviceListing {
     /// libxl returns no list for a domain without such devices, and also after an error. An error must not look like a detached device.
     static func requireNone(_ kind: String, of domain: UInt32, _ what: String, _ library: XenLibrary) throws(XenFailure) {
         guard try XenStore(library).names(below: "/libxl/\(domain)/device/\(kind)").isEmpty else {
-            throw XenFailure(what, reason: "Xen did not list the devices of the domain")
+            throw XenFailure(what, reason: "Xen did not list the devices of the domain.")
         }
     }
 }

@@ -21,7 +21,7 @@ extension XenHypervisor {
     private func settle(_ path: String, _ what: String) throws(XenFailure) {
         do throws(DiskFailure) { try DiskCache.sync(path) } catch {
             guard error.isFinal else { throw XenFailure(what, reason: error.reason) }
-            log.error("the last writes of a guest are lost: \(error.reason). Check the storage and the disk before you start the machine")
+            log.error("The last writes of a guest are lost. \(error.reason) Check the storage and the disk before you start the machine.")
         }
     }
 
@@ -73,8 +73,8 @@ extension XenHypervisor {
             guard now - reported >= Self.slowness else { return }
             log.warning(
                 """
-                domain \(domain) has ended, but its last writes are not stored yet. The virtual machine cannot start until these writes \
-                are stored. Check the storage. If the storage does not recover, restart this server
+                Domain \(domain) has ended, but its last writes are not stored yet. The virtual machine cannot start until these writes \
+                are stored. Check the storage. If the storage does not recover, restart this server.
                 """)
             return
         }

@@ -10,7 +10,7 @@ extension XenHypervisor {
     func facts(_ context: XenContext, _ roots: [StorageRoot]) throws(XenFailure) -> ServerFacts {
         let linux: LinuxServerFacts
         do throws(EnvironmentError) { linux = try LinuxServerFacts() } catch {
-            throw XenFailure("read the server's resources", reason: Self.middle(of: error))
+            throw XenFailure("read the server's resources", reason: error.withoutGeneralAdvice)
         }
         let version = try context.version()
         let info = try context.physicalInfo()

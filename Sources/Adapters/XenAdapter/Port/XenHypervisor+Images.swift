@@ -20,13 +20,13 @@ extension XenHypervisor {
         let file = ImageFile(image, own: imageFolder)
         let store = try XenStore(library)
         if try isSuspended(domain, what, context) {
-            guard !isSent(domain, store) else { throw XenFailure(what, reason: "the domain is already suspended for a migration") }
+            guard !isSent(domain, store) else { throw XenFailure(what, reason: "The domain is already suspended for a migration.") }
             // An agent may have ended after it finished the image. The file has its final name only if it is complete.
             if imagePath(of: domain, store) == file.path, file.isWhole {
                 do throws(FileFailure) { return try file.syncName() } catch { throw XenFailure(what, reason: error.reason) }
             }
             try unsuspend(domain, what, context)
-            throw XenFailure(what, reason: "the agent stopped during the suspend, so the guest was resumed")
+            throw XenFailure(what, reason: "The agent stopped during the suspend, so the guest was resumed.")
         }
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)
@@ -86,12 +86,14 @@ extension XenHypervisor {
         let file = ImageFile(image, own: imageFolder)
         let descriptor = open(file.path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
         guard descriptor >= 0 else {
-            let cause = errno == ENOENT ? "the file was deleted, or an earlier resume has used it up" : String(cString: strerror(errno))
+            let cause =
+                errno == ENOENT
+                ? "was deleted, or an earlier resume has used it up" : "cannot be opened: \(String(cString: strerror(errno)))"
             throw XenFailure(
                 what,
                 reason: """
-                    the memory image \(file.path) cannot be opened (\(cause)). If the image is lost, discard the memory: \
-                    `ovm vm stop NAME --force`
+                    The memory image \(file.path) \(cause). If the image is lost, discard the saved memory: \
+                    `ovm vm stop NAME --force`.
                     """)
         }
         defer { close(descriptor) }
@@ -118,7 +120,7 @@ extension XenHypervisor {
         let store = try XenStore(library)
         guard let path = imagePath(of: domain, store) else { return }
         guard access(path, F_OK) == 0 else {
-            throw XenFailure(what, reason: "the memory image \(path) of the domain is missing")
+            throw XenFailure(what, reason: "The memory image \(path) of the domain is missing.")
         }
         try remove(path, what)
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.imageNode)")
@@ -133,7 +135,7 @@ extension XenHypervisor {
             let any = DomainImage(root: root, pool: specification.ownership.pool, stem: stem, epoch: .none)
             for file in ImageFile.all(in: any.folder(own: imageFolder), stem: stem) where specification.outdates(file.epoch) {
                 do throws(FileFailure) { try file.image.remove() } catch {
-                    log.warning("the outdated memory image \(file.image.path) could not be deleted: \(error.reason)")
+                    log.warning("The outdated memory image \(file.image.path) could not be deleted. \(error.reason)")
                 }
             }
         }

@@ -28,7 +28,7 @@ extension XenHypervisor {
         guard let list = library.libxl.libxl_list_domain(context.handle, &count) else { throw context.failure(-3, "list the domains") }
         defer { library.libxl.libxl_dominfo_list_free(list, count) }
         guard (0...Self.mostDomains).contains(Int(count)) else {
-            throw XenFailure("list the domains", reason: "libxl reported an impossible number of domains (\(count))")
+            throw XenFailure("list the domains", reason: "libxl reported an impossible number of domains (\(count)).")
         }
         for index in 0..<Int(count) { body(list[index]) }
     }

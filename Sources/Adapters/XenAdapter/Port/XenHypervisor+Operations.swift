@@ -29,7 +29,7 @@ extension XenHypervisor {
         case .suspend(let domain, let image): try suspend(domain, to: image, operation.words, context)
         case .unsuspend(let domain): try unsuspend(domain, operation.words, context)
         case .removeImage(let image): try remove(image, operation.words)
-        case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "the two servers are not connected")
+        case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "The two servers are not connected.")
         case .dumpCore(let domain): return .dumped(path: try dumpCore(of: domain, operation.words, context))
         }
         return .done
@@ -40,13 +40,13 @@ extension XenHypervisor {
     /// - Returns: the domain's UUID.
     @discardableResult
     func requireOwnership(of domain: UInt32, _ what: String, _ context: XenContext) throws(XenFailure) -> UniqueIdentifier {
-        guard domain != 0 else { throw XenFailure(what, reason: "the domain is Domain-0") }
+        guard domain != 0 else { throw XenFailure(what, reason: "ovm never changes Domain-0.") }
         var info = libxl_dominfo()
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         let uuid = Self.uuid(of: info)
         library.libxl.libxl_dominfo_dispose(&info)
         guard ownership(of: domain, uuid, try XenStore(library)) != nil else {
-            throw XenFailure(what, reason: "the domain does not belong to the pool, and ovm changes only the pool's domains")
+            throw XenFailure(what, reason: "The domain does not belong to the pool, and ovm changes only the pool's domains.")
         }
         return uuid
     }
@@ -54,7 +54,7 @@ extension XenHypervisor {
     /// Rejects an incomplete domain, which lacks devices or memory. It remains if an agent ended while it built the domain.
     private func requireWhole(_ domain: UInt32, _ what: String) throws(XenFailure) {
         guard try XenStore(library).bytes("/local/domain/\(domain)/\(OwnershipRecord.builtNode)", longest: 1) != nil else {
-            throw XenFailure(what, reason: "an earlier start was interrupted and left an incomplete domain")
+            throw XenFailure(what, reason: "An earlier start was interrupted and left an incomplete domain.")
         }
     }
 
@@ -73,7 +73,7 @@ extension XenHypervisor {
         let code = library.libxl.libxl_set_memory_target(context.handle, domain, Int64(amount.count) * 1_024, 0, 1)
         try context.require(code, what)
         try XenStore(library).write(String(amount.count), to: "/local/domain/\(domain)/\(OwnershipRecord.memoryNode)")
-        guard virtualCPUs > 0 else { throw XenFailure(what, reason: "a domain needs at least one virtual CPU") }
+        guard virtualCPUs > 0 else { throw XenFailure(what, reason: "A domain needs at least one virtual CPU.") }
         var online = XenMemory.bitmap(Array(0..<virtualCPUs), size: virtualCPUs)
         defer { free(online.map) }
         try context.require(library.libxl.libxl_set_vcpuonline(context.handle, domain, &online, nil), what)
@@ -95,7 +95,7 @@ extension XenHypervisor {
             configuration = try LibxlDomainConfiguration(
                 plan, ownership: specification.ownership, topology: topology, library: library)
         } catch {
-            throw XenFailure(what, reason: Self.joined(error))
+            throw XenFailure(what, reason: error.message)
         }
         try prepareDeviceModel(plan, what)
         try awaitMemory(for: configuration, what, context)
@@ -134,15 +134,9 @@ extension XenHypervisor {
     private func topology(_ context: XenContext) throws(XenRefusal) -> XenTopology {
         do throws(XenFailure) { return try context.topology() } catch {
             throw XenRefusal(
-                cause: "The server's CPUs cannot be listed: \(error.reason).",
+                cause: "The server's CPUs cannot be listed. \(error.reason)",
                 cure: "Try again. If that fails, remove `cpus` and `cpus_soft` with `ovm vm edit`.")
         }
-    }
-
-    /// Returns the cause and the solution as a part of a sentence, without the final full stop.
-    static func joined(_ refusal: XenRefusal) -> String {
-        let text = refusal.message
-        return text.hasSuffix(".") ? String(text.dropLast()) : text
     }
 
     /// The time limit for Xen to wipe memory that another domain has freed.
@@ -162,7 +156,7 @@ extension XenHypervisor {
             try context.require(library.libxl.libxl_get_free_memory(context.handle, &free), what)
             if free >= needed { return }
             guard ContinuousClock.now < deadline else {
-                throw XenFailure(what, reason: "the domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free")
+                throw XenFailure(what, reason: "The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free.")
             }
             usleep(200_000)
         }

@@ -96,8 +96,8 @@ package final class XenHypervisor: HypervisorPort {
             if isNews {
                 log.warning(
                     """
-                    some of the storage roots \(paths.joined(separator: ", ")) do not answer. The agent reports their last known free \
-                    space
+                    Some of the storage roots \(paths.joined(separator: ", ")) do not answer. The agent reports their last known free \
+                    space.
                     """)
             }
             return former
@@ -106,7 +106,7 @@ package final class XenHypervisor: HypervisorPort {
 
     package func bootIdentifier() async throws(HypervisorError) -> UniqueIdentifier {
         // Domain-0 and Xen boot and end together, so one identifier is enough.
-        do throws(EnvironmentError) { return try BootIdentifier.read() } catch { throw .unreachable(reason: Self.middle(of: error)) }
+        do throws(EnvironmentError) { return try BootIdentifier.read() } catch { throw .unreachable(reason: error.withoutGeneralAdvice) }
     }
 
     package func domainRestorer() async -> DomainRestorer? { XendomainsService().restorer }
@@ -177,27 +177,22 @@ package final class XenHypervisor: HypervisorPort {
             throw .unreachable(reason: error.reason(what))
         }
         do throws(XenFailure) { return try result.get() } catch {
-            throw .unreachable(reason: "the agent could not \(error.action): \(error.reason)")
+            throw .unreachable(reason: "The agent could not \(error.action). \(error.reason)")
         }
     }
 
     private func warn(_ what: String) -> @Sendable (Duration) -> Void {
         let log = log
-        return { passed in log.warning("this request has not finished after \(passed.components.seconds) s: \(what)") }
-    }
-
-    static func middle(of error: EnvironmentError) -> String {
-        guard case .refused(let operation, let path, let reason) = error else { return error.message }
-        return "the system refused to \(operation) \(path): \(reason)"
+        return { passed in log.warning("The request to \(what) has not finished after \(passed.components.seconds) s.") }
     }
 }
 
 extension CallEnd {
     fileprivate func reason(_ what: String) -> String {
         switch self {
-        case .refused: "earlier calls to Xen are stuck, so the agent cannot \(what)"
-        case .timedOut: "libxl took too long to \(what)"
-        case .cancelled: "the agent stopped waiting"
+        case .refused: "The agent cannot \(what), because earlier calls to Xen are stuck."
+        case .timedOut: "Xen took too long to \(what)."
+        case .cancelled: "The agent stopped waiting for Xen to \(what)."
         }
     }
 }

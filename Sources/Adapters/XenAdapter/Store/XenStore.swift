@@ -14,7 +14,7 @@ final class XenStore {
 
     init(_ library: XenLibrary) throws(XenFailure) {
         guard let handle = library.store.xs_open(0) else {
-            throw XenFailure("connect to xenstored", reason: String(cString: strerror(errno)))
+            throw XenFailure("connect to xenstored", systemMessage: String(cString: strerror(errno)))
         }
         self.library = library
         self.handle = handle
@@ -64,7 +64,7 @@ final class XenStore {
     func write(_ text: String, to path: String) throws(XenFailure) {
         let bytes = Array(text.utf8)
         guard library.store.xs_write(handle, 0, path, bytes, UInt32(bytes.count)) else {
-            throw XenFailure("write \(path) in xenstore", reason: String(cString: strerror(errno)))
+            throw XenFailure("write \(path) in xenstore", systemMessage: String(cString: strerror(errno)))
         }
     }
 }

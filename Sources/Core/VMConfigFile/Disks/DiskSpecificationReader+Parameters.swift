@@ -22,8 +22,8 @@ extension DiskSpecificationReader {
             format = .raw
         } else {
             throw refusal(
-                found: "the disk format \(DisplayText.quoted(value))",
-                expected: "raw, qcow, qcow2, vhd or qed. The order is TARGET,FORMAT,VDEV,ACCESS")
+                cause: "The disk format \(DisplayText.quoted(value)) is unknown.",
+                cure: "Write raw, qcow, qcow2, vhd or qed. A disk's parameters have the order TARGET,FORMAT,VDEV,ACCESS.")
         }
         if given.contains(.format) && disk.format != format { throw refuseSecond("format", value) }
         given.insert(.format)
@@ -42,7 +42,8 @@ extension DiskSpecificationReader {
         guard !device.isEmpty else { return }
         guard Self.isPlain(device), device.utf8.count <= ConfigurationLimits.virtualDeviceBytes else {
             throw refusal(
-                found: "the virtual device \(DisplayText.quoted(device))", expected: "a name such as xvda, hdc, sda1 or d0p1")
+                cause: "The virtual device \(DisplayText.quoted(device)) is not valid.",
+                cure: "Write a name such as xvda, hdc, sda1 or d0p1.")
         }
         if !Self.looksLikeDevice(device) {
             note("xl may refuse the virtual device \(DisplayText.quoted(device)). Use xvd*, hd*, sd*, vd*, d*p* or a number.")
@@ -59,7 +60,8 @@ extension DiskSpecificationReader {
         case "": return
         default:
             throw refusal(
-                found: "the device type \(DisplayText.quoted(value))", expected: "devtype=cdrom, or leave `devtype` out for a disk")
+                cause: "The device type \(DisplayText.quoted(value)) is unknown.",
+                cure: "Write devtype=cdrom for a CD drive, or omit `devtype` for a disk.")
         }
     }
 
@@ -93,7 +95,8 @@ extension DiskSpecificationReader {
         case "r!", "ro!": access = .sharedRead
         default:
             throw refusal(
-                found: "the disk access \(DisplayText.quoted(value))", expected: "ro (read-only), rw (writable) or w! (shared)")
+                cause: "The access mode \(DisplayText.quoted(value)) is unknown.",
+                cure: "Write ro (read-only), rw (writable) or w! (shared).")
         }
         if given.contains(.access) && disk.access != access { note("The disk parameter `access` is set twice. The last value is used.") }
         if !value.isEmpty { given.insert(.access) }
@@ -103,7 +106,7 @@ extension DiskSpecificationReader {
     mutating func setBackendType(_ value: Substring) throws(DomainConfigurationError) {
         guard let type = DiskConfiguration.BackendType(rawValue: String(value)) else {
             if value.isEmpty { return }
-            throw refusal(found: "the disk backend \(DisplayText.quoted(value))", expected: "phy, qdisk, standalone or tap")
+            throw refusal(cause: "The backend type \(DisplayText.quoted(value)) is unknown.", cure: "Write phy, qdisk, standalone or tap.")
         }
         if given.contains(.backendType) && disk.backendType != type { throw refuseSecond("backendtype", value) }
         given.insert(.backendType)
@@ -113,7 +116,7 @@ extension DiskSpecificationReader {
     mutating func setSpecification(_ value: Substring) throws(DomainConfigurationError) {
         guard value == "xen" || value == "virtio" else {
             if value.isEmpty { return }
-            throw refusal(found: "the disk specification \(DisplayText.quoted(value))", expected: "xen or virtio")
+            throw refusal(cause: "The disk parameter `specification` cannot be \(DisplayText.quoted(value)).", cure: "Write xen or virtio.")
         }
         disk.specification = try once(.specification, disk.specification, value)
     }
@@ -129,7 +132,7 @@ extension DiskSpecificationReader {
     }
 
     private func refuseSecond(_ what: String, _ value: Substring) -> DomainConfigurationError {
-        refusal(found: "a second \(what) \(DisplayText.quoted(value)) in one disk", expected: "each disk parameter only once")
+        refusal(cause: "The disk has a second \(what), \(DisplayText.quoted(value)).", cure: "Remove one of the two.")
     }
 
     private static func isPlain(_ device: Substring) -> Bool {

@@ -45,8 +45,8 @@ struct DiskSpecificationReader {
             guard Self.isName(entry.key[...]), entry.key == "target" || entry.key == "uname" || !value.utf8.contains(UInt8(ascii: ","))
             else {
                 throw refusal(
-                    found: "the disk parameter \(DisplayText.quoted(entry.key)) set to \(DisplayText.quoted(value))",
-                    expected: "the value without commas. The parameter's name must be one word")
+                    cause: "The disk parameter \(DisplayText.quoted(entry.key)) cannot be set to \(DisplayText.quoted(value)).",
+                    cure: "Use one word as the parameter's name, and no commas in its value.")
             }
             if entry.key == "target" || entry.key == "uname" {
                 try setTarget(entry.key == "uname" ? readPrefixes(value[...]) : value[...])
@@ -137,12 +137,12 @@ struct DiskSpecificationReader {
             placed.insert(.access)
             try setAccess(value)
         } else if hasPrefix && !given.contains(.backend) {
-            note("\(DisplayText.quoted(value)) is read as the backend domain, as in xm. For xl, write backend= before it.")
+            note("The parameter \(DisplayText.quoted(value)) is read as the backend domain, as in xm. For xl, write backend= before it.")
             disk.backendDomain = try once(.backend, nil, value)
         } else {
             throw refusal(
-                found: "the extra disk parameter \(DisplayText.quoted(value))",
-                expected: "only TARGET,FORMAT,VDEV,ACCESS. If the path has a comma, write the path last, as target=PATH")
+                cause: "The disk has an extra parameter, \(DisplayText.quoted(value)).",
+                cure: "Write only TARGET,FORMAT,VDEV,ACCESS. If the path has a comma, write the path last, as target=PATH.")
         }
     }
 
@@ -151,8 +151,8 @@ struct DiskSpecificationReader {
 
     mutating func note(_ message: String) { notes.append(message) }
 
-    func refusal(found: String, expected: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, found: found, expected: expected)
+    func refusal(cause: String, cure: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
     }
 }
 
@@ -173,8 +173,8 @@ extension DiskSpecificationReader {
                 disk.script = try once(.script, disk.script, "block-\(prefix)")
             } else if !isIgnored, Self.isName(prefix), after.utf8.first == UInt8(ascii: "/") {
                 throw refusal(
-                    found: "the unknown disk prefix \(DisplayText.quoted(prefix))",
-                    expected: "the path alone, and its format as format=FORMAT. If the colon belongs to the path, write target=PATH")
+                    cause: "The disk prefix \(DisplayText.quoted(prefix)) is unknown.",
+                    cure: "Remove the prefix, and write the format as format=FORMAT. If the colon belongs to the path, write target=PATH.")
             } else if !isIgnored {
                 break
             }
@@ -187,10 +187,10 @@ extension DiskSpecificationReader {
     private mutating func finish() throws(DomainConfigurationError) {
         guard !disk.virtualDevice.isEmpty else {
             throw refusal(
-                found: "a disk without a virtual device", expected: "a device such as xvda as the third parameter, or as vdev=xvda")
+                cause: "The disk has no virtual device.", cure: "Add one, such as vdev=xvda.")
         }
         guard !disk.target.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
-            throw refusal(found: "a disk target with a control character", expected: "the path as it is on the server")
+            throw refusal(cause: "The disk's path contains a control character.", cure: "Remove that character.")
         }
         if disk.target.isEmpty && !disk.isCDROM {
             note("The disk \(disk.virtualDevice) has no target, so it is read as an empty CD drive. Write devtype=cdrom, or add a target.")

@@ -100,8 +100,7 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "With that device, the vm.cfg would contain \(error.found).",
-                cure: "Write \(error.expected).")
+                kind: .malformed, cause: "That device would make the vm.cfg invalid. \(error.cause)", cure: error.cure)
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
             throw DeviceEditRefusal(
@@ -114,7 +113,7 @@ extension DomainConfiguration {
 extension DomainSettings {
     fileprivate mutating func attachDisk(_ text: String) throws(DeviceEditRefusal) -> (device: String, element: String) {
         let disk: DiskConfiguration
-        do throws(DomainConfigurationError) { disk = try DeviceElement.disk(text) } catch { throw DeviceEditRefusal(error, in: "disk") }
+        do throws(DomainConfigurationError) { disk = try DeviceElement.disk(text) } catch { throw DeviceEditRefusal(error) }
         guard !disks.contains(where: { $0.virtualDevice == disk.virtualDevice }) else {
             throw DeviceEditRefusal(
                 kind: .taken, cause: "Disk \(disk.virtualDevice) already exists.",
@@ -140,7 +139,7 @@ extension DomainSettings {
         guard target.isEmpty || target.hasPrefix("/"), !target.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F })
         else {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "The path \(DisplayText.quoted(target)) of the CD image is not valid.",
+                kind: .malformed, cause: "The path \(DisplayText.quoted(target)) of the ISO file is not valid.",
                 cure: "Enter a path that begins with a slash.")
         }
         disks[index].target = target
@@ -153,7 +152,7 @@ extension DomainSettings {
     ) throws(DeviceEditRefusal) -> (device: String, element: String) {
         let added: InterfaceConfiguration
         do throws(DomainConfigurationError) { added = try DeviceElement.interface(text) } catch {
-            throw DeviceEditRefusal(error, in: "interface")
+            throw DeviceEditRefusal(error)
         }
         writeOutIdentities(uuid)
         if let given = added.mac, interfaces.contains(where: { $0.mac == given }) {
@@ -163,7 +162,7 @@ extension DomainSettings {
         }
         if let given = added.deviceID, interfaces.contains(where: { $0.deviceID == given }) {
             throw DeviceEditRefusal(
-                kind: .taken, cause: "An interface with devid \(given) already exists.", cure: "Choose another devid, or leave it out.")
+                kind: .taken, cause: "An interface with devid \(given) already exists.", cure: "Choose another devid, or omit the devid.")
         }
         let next = interfaces.compactMap(\.deviceID).max().map { $0 + 1 } ?? 0
         interfaces.append(added)
@@ -222,9 +221,8 @@ extension DomainSettings {
 }
 
 extension DeviceEditRefusal {
-    fileprivate init(_ error: DomainConfigurationError, in what: String) {
-        self.init(
-            kind: .malformed, cause: "The description of the \(what) is invalid: found \(error.found).", cure: "Write \(error.expected).")
+    fileprivate init(_ error: DomainConfigurationError) {
+        self.init(kind: .malformed, cause: error.cause, cure: error.cure)
     }
 
     fileprivate static func absent(_ what: String, _ name: String, among known: [String]) -> DeviceEditRefusal {

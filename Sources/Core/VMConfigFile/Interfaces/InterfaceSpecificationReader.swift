@@ -32,8 +32,8 @@ struct InterfaceSpecificationReader {
             let value = String(SettingValue(entry.value).flatText[...].trimmed)
             guard DiskSpecificationReader.isName(entry.key[...]), !value.utf8.contains(UInt8(ascii: ",")) else {
                 throw refusal(
-                    found: "the interface parameter \(DisplayText.quoted(entry.key)) set to \(DisplayText.quoted(value))",
-                    expected: "the value without commas. The parameter's name must be one word")
+                    cause: "The interface parameter \(DisplayText.quoted(entry.key)) cannot be set to \(DisplayText.quoted(value)).",
+                    cure: "Use one word as the parameter's name, and no commas in its value.")
             }
             try readNamed(entry.key, value)
         }
@@ -89,15 +89,15 @@ struct InterfaceSpecificationReader {
 
     private mutating func note(_ message: String) { notes.append(message) }
 
-    private func refusal(found: String, expected: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, found: found, expected: expected)
+    private func refusal(cause: String, cure: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
     }
 
     private mutating func mac(_ text: String) throws(DomainConfigurationError) -> MACAddress {
         guard let address = MACAddress(text) else {
             throw refusal(
-                found: "the MAC address \(DisplayText.quoted(text))",
-                expected: "six bytes in hexadecimal with colons or dashes, such as 00:16:3e:00:00:01")
+                cause: "The MAC address \(DisplayText.quoted(text)) is not valid.",
+                cure: "Write six hexadecimal bytes, such as 00:16:3e:00:00:01.")
         }
         if address.isMulticast {
             note("The MAC address \(address) is a multicast address, which no network card has. The first byte must be even.")
@@ -108,7 +108,7 @@ struct InterfaceSpecificationReader {
     private mutating func kind(_ text: String) throws(DomainConfigurationError) -> InterfaceConfiguration.Kind {
         if let kind = InterfaceConfiguration.Kind(rawValue: text) { return kind }
         guard text == "netfront" else {
-            throw refusal(found: "the interface type \(DisplayText.quoted(text))", expected: "type=ioemu or type=vif")
+            throw refusal(cause: "The interface type \(DisplayText.quoted(text)) is unknown.", cure: "Write type=ioemu or type=vif.")
         }
         return .paravirtualized
     }
@@ -120,15 +120,15 @@ struct InterfaceSpecificationReader {
             return rate
         case .malformed:
             throw refusal(
-                found: "the rate \(DisplayText.quoted(text))",
-                expected: "a rate such as 100Mb/s (bits) or 10MB/s (bytes)")
+                cause: "The rate \(DisplayText.quoted(text)) is not valid.",
+                cure: "Write a rate such as 100Mb/s (bits) or 10MB/s (bytes).")
         }
     }
 
     private func vlan(_ text: String) throws(DomainConfigurationError) -> String {
         guard case .integer(let number, _) = Numeral(text) else { return text }
         guard (1...4_094).contains(number) else {
-            throw refusal(found: "the VLAN \(number)", expected: "a number from 1 to 4094")
+            throw refusal(cause: "The VLAN ID cannot be \(number).", cure: "Write a number from 1 to 4094.")
         }
         return String(number)
     }
@@ -136,8 +136,8 @@ struct InterfaceSpecificationReader {
     private func number(_ key: String, _ text: String, _ range: ClosedRange<Int>) throws(DomainConfigurationError) -> Int {
         guard case .integer(let number, _) = Numeral(text), range.contains(number) else {
             throw refusal(
-                found: "\(key)=\(DisplayText.quoted(text)) in an interface",
-                expected: "a number from \(range.lowerBound) to \(range.upperBound)")
+                cause: "The interface parameter `\(key)` cannot be \(DisplayText.quoted(text)).",
+                cure: "Write a number from \(range.lowerBound) to \(range.upperBound).")
         }
         return number
     }

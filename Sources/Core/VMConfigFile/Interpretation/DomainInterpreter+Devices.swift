@@ -7,13 +7,13 @@ extension DomainInterpreter {
             switch element.content {
             case .text(let text): try reader.read(text)
             case .dictionary(let entries): try reader.read(entries)
-            default: throw refuseElement(element, of: "disk", expected: "'TARGET,FORMAT,VDEV,ACCESS'")
+            default: throw refuseElement(element, of: "disk", example: "'TARGET,FORMAT,VDEV,ACCESS'")
             }
             for note in reader.notes { warnings.add(note, at: element.position) }
             guard devices.insert(reader.disk.virtualDevice).inserted else {
                 throw refusal(
-                    at: element.position, found: "a second disk \(DisplayText.quoted(reader.disk.virtualDevice))",
-                    expected: "a different virtual device for each disk")
+                    at: element.position, cause: "Two disks use the virtual device \(DisplayText.quoted(reader.disk.virtualDevice)).",
+                    cure: "Give each disk its own virtual device.")
             }
             disks.append(reader.disk)
         }
@@ -28,7 +28,7 @@ extension DomainInterpreter {
             switch element.content {
             case .text(let text): try reader.read(text)
             case .dictionary(let entries): try reader.read(entries)
-            default: throw refuseElement(element, of: "vif", expected: "'mac=..,bridge=..'")
+            default: throw refuseElement(element, of: "vif", example: "'mac=..,bridge=..'")
             }
             for note in reader.notes { warnings.add(note, at: element.position) }
             if let mac = reader.interface.mac, !addresses.insert(mac).inserted {
@@ -51,11 +51,13 @@ extension DomainInterpreter {
             warnings.add("The key `\(key)` should be a list. Its value is read as a list with one element.", at: entry.value.position)
             return [entry.value]
         case .number, .numeral, .boolean, .nothing:
-            throw refuseElement(entry.value, of: key, expected: "\(key) = [ '...', '...' ]")
+            throw refuseElement(entry.value, of: key, example: "\(key) = [ '...', '...' ]")
         }
     }
 
-    private func refuseElement(_ element: ConfigurationValue, of key: String, expected: String) -> DomainConfigurationError {
-        refusal(at: element.position, found: "\(Self.shape(of: element)) in `\(key)`", expected: "strings, as in \(expected)")
+    private func refuseElement(_ element: ConfigurationValue, of key: String, example: String) -> DomainConfigurationError {
+        refusal(
+            at: element.position, cause: "The key `\(key)` cannot contain \(Self.shape(of: element)).",
+            cure: "Write strings, as in \(example).")
     }
 }

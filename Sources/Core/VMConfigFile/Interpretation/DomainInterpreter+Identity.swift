@@ -2,15 +2,15 @@ extension DomainInterpreter {
     mutating func readName() throws(DomainConfigurationError) -> String {
         guard let entry = take("name") else {
             throw refusal(
-                at: end, found: "no name before the end of the file", expected: "a line such as name = \"web01\"")
+                at: end, cause: "The key `name` is missing.", cure: "Add a line such as name = \"web01\".")
         }
-        let cure = "a name of 1 to \(ConfigurationLimits.nameBytes) bytes, without slashes, control characters, or spaces at its ends"
-        guard let name = try text("name") else { throw refusal(at: entry.value.position, found: "an empty name", expected: cure) }
+        let cure = "Use 1 to \(ConfigurationLimits.nameBytes) bytes, with no slashes, no control characters and no spaces at either end."
+        guard let name = try text("name") else { throw refusal(at: entry.value.position, cause: "The name is empty.", cure: cure) }
         let isOdd =
             name.value.unicodeScalars.contains { $0 == "/" || DisplayText.isUnprintable($0) }
             || name.value[...].trimmed.utf8.count != name.value.utf8.count || name.value == "." || name.value == ".."
         guard !isOdd, name.value.utf8.count <= ConfigurationLimits.nameBytes else {
-            throw refusal(at: name.position, found: "the name \(DisplayText.quoted(name.value))", expected: cure)
+            throw refusal(at: name.position, cause: "The name \(DisplayText.quoted(name.value)) is not valid.", cure: cure)
         }
         if name.value.utf8.allSatisfy(TextScanner.isDigit) {
             warnings.add("The name \(name.value) is a number. xl will mistake it for a domain ID.", at: name.position)
@@ -25,8 +25,8 @@ extension DomainInterpreter {
         let groups = given.value.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false).map(\.count)
         guard digits.count == 32, isHexadecimal, groups == [8, 4, 4, 4, 12] || groups == [32] else {
             throw refusal(
-                at: given.position, found: "the UUID \(DisplayText.quoted(given.value))",
-                expected: "32 hexadecimal digits as 8-4-4-4-12, or leave `uuid` out to get a new one")
+                at: given.position, cause: "The UUID \(DisplayText.quoted(given.value)) is not valid.",
+                cure: "Write 32 hexadecimal digits as 8-4-4-4-12, or omit `uuid` to get a new UUID.")
         }
         let lowercase = String(decoding: digits, as: UTF8.self).lowercased()
         var result = ""
@@ -50,13 +50,14 @@ extension DomainInterpreter {
             }
         if let builder, built == nil {
             throw refusal(
-                at: builder.position, found: "the builder \(DisplayText.quoted(builder.value))",
-                expected: "type = \"pv\", \"pvh\" or \"hvm\" instead of `builder`")
+                at: builder.position, cause: "The builder \(DisplayText.quoted(builder.value)) is unknown.",
+                cure: "Replace `builder` with type = \"pv\", \"pvh\" or \"hvm\".")
         }
         guard let type = try text("type") else { return built ?? .paravirtualized }
         guard let domainType = DomainType(rawValue: type.value) else {
             throw refusal(
-                at: type.position, found: "the domain type \(DisplayText.quoted(type.value))", expected: "type = \"pv\", \"pvh\" or \"hvm\""
+                at: type.position, cause: "The domain type \(DisplayText.quoted(type.value)) is unknown.",
+                cure: "Write type = \"pv\", \"pvh\" or \"hvm\"."
             )
         }
         if let builder, built != domainType {
@@ -106,7 +107,7 @@ extension DomainInterpreter {
         case .number, .numeral, .nothing, .list, .dictionary: break
         }
         throw refusal(
-            at: entry.value.position, found: "OVM_high_availability = \(Self.shown(entry.value))",
-            expected: "OVM_high_availability = True or False")
+            at: entry.value.position, cause: "The key `OVM_high_availability` cannot be \(Self.shown(entry.value)).",
+            cure: "Write True or False.")
     }
 }

@@ -10,8 +10,8 @@ extension DomainInterpreter {
         let maximum = try number("maxmem", ConfigurationLimits.memoryMebibytes, unit: " of MiB (without a unit)")
         if let memory, let maximum, maximum.value < memory.value {
             throw refusal(
-                at: maximum.position, found: "maxmem = \(maximum.value) (less than memory = \(memory.value))",
-                expected: "a `maxmem` that is at least as large as `memory`, or leave `maxmem` out")
+                at: maximum.position, cause: "The value of `maxmem` (\(maximum.value)) is less than `memory` (\(memory.value)).",
+                cure: "Raise `maxmem`, or omit it.")
         }
         if memory == nil && maximum == nil {
             warnings.add("The key `memory` is missing. The domain gets the default, \(DomainSettings.defaultMemoryMebibytes) MiB.", at: end)
@@ -27,8 +27,8 @@ extension DomainInterpreter {
         let start = online?.value ?? maximum?.value ?? 1
         if let maximum, maximum.value < start {
             throw refusal(
-                at: maximum.position, found: "maxvcpus = \(maximum.value) (less than vcpus = \(start))",
-                expected: "a `maxvcpus` that is at least as large as `vcpus`, or leave `maxvcpus` out")
+                at: maximum.position, cause: "The value of `maxvcpus` (\(maximum.value)) is less than `vcpus` (\(start)).",
+                cure: "Raise `maxvcpus`, or omit it.")
         }
         if let highest = maximum ?? online, highest.value > ConfigurationLimits.hardwareVirtualCPUs, domainType != .paravirtualized {
             warnings.add(
@@ -46,8 +46,8 @@ extension DomainInterpreter {
             let spelling = String(given.value.map { $0 == "_" ? "-" : $0 })
             guard let action = DomainAction(rawValue: spelling) else {
                 throw refusal(
-                    at: given.position, found: "\(event.key) = \(DisplayText.quoted(given.value))",
-                    expected: "one of " + DomainAction.allCases.map(\.rawValue).joined(separator: ", "))
+                    at: given.position, cause: "The key `\(event.key)` cannot be \(DisplayText.quoted(given.value)).",
+                    cure: "Write one of these: " + DomainAction.allCases.map(\.rawValue).joined(separator: ", ") + ".")
             }
             actions[event: event] = action
             if let deed = Self.deed(insteadOf: action), [.poweroff, .reboot, .crash].contains(event) {

@@ -79,7 +79,8 @@ extension DomainInterpreter {
         case .numeral(let digits): return Located(value: digits, position: entry.value.position)
         case .boolean, .nothing, .list, .dictionary:
             throw refusal(
-                at: entry.value.position, found: "\(Self.shape(of: entry.value)) for `\(key)`", expected: "a string in quotes")
+                at: entry.value.position, cause: "The key `\(key)` cannot be \(Self.shape(of: entry.value)).",
+                cure: "Write a string in quotes.")
         }
     }
 
@@ -94,15 +95,15 @@ extension DomainInterpreter {
         _ key: String, _ range: ClosedRange<Int>, unit: String
     ) throws(DomainConfigurationError) -> Located<Int>? {
         guard let entry = take(key) else { return nil }
-        let expected = "a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)"
+        let cure = "Write a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)."
         let position = entry.value.position
         switch Self.numeral(of: entry.value) {
         case .integer(let number, let isOctal):
-            guard range.contains(number) else { throw refusal(at: position, found: "\(key) = \(number)", expected: expected) }
+            guard range.contains(number) else { throw refusal(at: position, cause: "The key `\(key)` cannot be \(number).", cure: cure) }
             if isOctal { warnings.add("The value of `\(key)` has a leading zero, so it is octal and means \(number).", at: position) }
             return Located(value: number, position: position)
         case .kept, .malformed:
-            throw refusal(at: position, found: "\(key) = \(Self.shown(entry.value))", expected: expected)
+            throw refusal(at: position, cause: "The key `\(key)` cannot be \(Self.shown(entry.value)).", cure: cure)
         }
     }
 
@@ -136,7 +137,7 @@ extension DomainInterpreter {
         }
     }
 
-    func refusal(at position: SourcePosition, found: String, expected: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, found: found, expected: expected)
+    func refusal(at position: SourcePosition, cause: String, cure: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
     }
 }

@@ -53,13 +53,13 @@ struct EffectiveAssignments {
             case _ where index == 0: continue
             default:
                 throw DomainConfigurationError(
-                    file: file, at: part.value.position, found: "a value that cannot be appended to `\(part.key)`",
-                    expected: "+= only between two lists or two strings")
+                    file: file, at: part.value.position, cause: "This value cannot be appended to `\(part.key)`.",
+                    cure: "Use += only between two lists or two strings.")
             }
             guard elements.count <= ConfigurationLimits.listElements, text.utf8.count <= ConfigurationLimits.stringBytes else {
                 throw DomainConfigurationError(
-                    file: file, at: part.position, found: "a += that makes `\(part.key)` too long",
-                    expected: "at most \(ConfigurationLimits.listElements) elements or \(ConfigurationLimits.stringBytes) bytes")
+                    file: file, at: part.position, cause: "This += makes `\(part.key)` too long.",
+                    cure: "Use at most \(ConfigurationLimits.listElements) elements or \(ConfigurationLimits.stringBytes) bytes.")
             }
         }
         if case .list = first.content { return ConfigurationValue(.list(elements), at: first.position) }

@@ -33,7 +33,7 @@ package struct OracleRepository: Hashable, Sendable {
         package let isPublic: Bool
         /// The settings with the new name, a UUID, and the present paths of the disks.
         package let settings: DomainSettings
-        /// Its own disks, in the order of the configuration. CD images and shared disks are in their own lists.
+        /// Its own disks, in the order of the configuration. ISO files and shared disks are in their own lists.
         package let disks: [Volume]
         /// Whether the pool has it already, with this name.
         package internal(set) var isPresent = false

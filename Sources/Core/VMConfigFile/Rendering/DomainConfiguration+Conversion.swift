@@ -17,13 +17,13 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: file)
         } catch {
             throw DomainConfigurationError(
-                file: file, at: start, found: "a configuration that is too large to convert",
-                expected: "a shorter configuration")
+                file: file, at: start, cause: "The configuration is too large to convert.",
+                cure: "Shorten it.")
         }
         guard reader == .xl || again.settings == settings else {
             throw DomainConfigurationError(
-                file: file, at: start, found: "a configuration that ovm cannot convert correctly",
-                expected: "it in a simpler way. This is a bug in ovm: please report it, and include the file")
+                file: file, at: start, cause: "A bug in ovm prevents the conversion of this file.",
+                cure: "Report the bug, and include the file.")
         }
         let all = (warnings + losses(for: reader)).enumerated().sorted { left, right in
             (left.element.line, left.element.column, left.offset) < (right.element.line, right.element.column, right.offset)

@@ -32,7 +32,7 @@ extension ConfigurationParser {
                 hasComma = true
             } else if !scanner.isAt(end) {
                 try refuseUnclosed(openedAt: opening)
-                throw refuseAfterValue(expected: "a comma between the elements, or the closing \"\(end)\"")
+                throw refuseAfterValue(cure: "Put a comma between the elements, or add the closing \"\(end)\".")
             }
         }
     }
@@ -51,7 +51,7 @@ extension ConfigurationParser {
             scanner.skipBlanks(acrossLines: true)
             if !scanner.skip(",") && !scanner.isAt("}") {
                 try refuseUnclosed(openedAt: position)
-                throw refuseAfterValue(expected: "a comma between the entries, or the closing \"}\"")
+                throw refuseAfterValue(cure: "Put a comma between the entries, or add the closing \"}\".")
             }
         }
     }
@@ -63,12 +63,12 @@ extension ConfigurationParser {
         case .text(let text): name = text
         case .number(let number): name = String(number)
         case .numeral, .boolean, .nothing, .list, .dictionary:
-            throw refusal(at: key.position, found: "a dictionary key that is not a string", expected: "'key': value with the key in quotes")
+            throw refusal(at: key.position, cause: "The dictionary key is not a string.", cure: "Put the key in quotes.")
         }
         scanner.skipBlanks(acrossLines: true)
         guard scanner.skip(":") else {
             try refuseUnclosed(openedAt: opening)
-            throw refuseAfterValue(expected: "a colon between the key and its value")
+            throw refuseAfterValue(cure: "Put a colon between the key and its value.")
         }
         scanner.skipBlanks(acrossLines: true)
         try refuseUnclosed(openedAt: opening)
@@ -78,14 +78,14 @@ extension ConfigurationParser {
     private func refuseTooMany(_ count: Int) throws(DomainConfigurationError) {
         guard count >= ConfigurationLimits.listElements else { return }
         throw refusal(
-            at: scanner.position, found: "more than \(ConfigurationLimits.listElements) elements in one list",
-            expected: "a shorter list")
+            at: scanner.position, cause: "The list has more than \(ConfigurationLimits.listElements) elements.",
+            cure: "Shorten it.")
     }
 
     /// Refuses an unclosed bracket. The error names the position of the opening bracket, because the mistake is there and not at the end of
     /// the text.
     private func refuseUnclosed(openedAt opening: SourcePosition) throws(DomainConfigurationError) {
         guard scanner.current == nil else { return }
-        throw refusal(at: opening, found: "a bracket that is never closed", expected: "the closing bracket after the last element")
+        throw refusal(at: opening, cause: "The bracket is never closed.", cure: "Add the closing bracket after the last element.")
     }
 }

@@ -80,7 +80,7 @@ extension ConfigurationParser {
 
     private func refuseEscape(at position: SourcePosition) -> DomainConfigurationError {
         refusal(
-            at: position, found: "an invalid escape sequence",
-            expected: "\\xHH, \\OOO or \\uHHHH with all digits. The zero byte is not allowed")
+            at: position, cause: "The escape sequence is not valid.",
+            cure: "Write \\xHH, \\OOO or \\uHHHH with all digits. The zero byte is not allowed.")
     }
 }

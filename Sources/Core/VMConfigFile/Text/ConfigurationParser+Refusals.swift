@@ -1,17 +1,17 @@
 extension ConfigurationParser {
-    func refusal(at position: SourcePosition, found: String, expected: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, found: found, expected: expected)
+    func refusal(at position: SourcePosition, cause: String, cure: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
     }
 
     /// Refuses the text at the scanner's position, which the grammar does not allow there.
-    func refuseUnexpected(expected: String) -> DomainConfigurationError {
-        let found: String
+    func refuseUnexpected(cure: String) -> DomainConfigurationError {
+        let cause: String
         switch scanner.current {
-        case nil: found = "the end of the file"
-        case UInt8(ascii: "\n"): found = "the end of the line"
-        default: found = DisplayText.quoted(characterHere())
+        case nil: cause = "The file ends too early."
+        case UInt8(ascii: "\n"): cause = "The line ends too early."
+        default: cause = "The character \(DisplayText.quoted(characterHere())) is not allowed here."
         }
-        return refusal(at: scanner.position, found: found, expected: expected)
+        return refusal(at: scanner.position, cause: cause, cure: cure)
     }
 
     private func characterHere() -> String {
@@ -24,40 +24,46 @@ extension ConfigurationParser {
     mutating func refuseCode() -> DomainConfigurationError {
         let position = scanner.position
         if scanner.isAt("f") || scanner.isAt("F"), let quote = scanner.peek(1), quote == UInt8(ascii: "'") || quote == UInt8(ascii: "\"") {
-            return refusal(at: position, found: "a formatted string (f'...')", expected: Self.literalCure)
+            return refuse(code: "the formatted string f'...'", at: position)
         }
         let name = scanner.take { TextScanner.isWordPart($0) || $0 == UInt8(ascii: ".") }
         let shown = String(name.prefix(ConfigurationLimits.quotedScalars))
         scanner.skipBlanks(acrossLines: false)
-        if scanner.isAt("(") { return refusal(at: position, found: "the call \(shown)(...)", expected: Self.literalCure) }
-        if scanner.isAt("[") { return refusal(at: position, found: "the expression \(shown)[...]", expected: Self.literalCure) }
-        if name.contains(".") { return refusal(at: position, found: "the expression \(shown)", expected: Self.literalCure) }
+        if scanner.isAt("(") { return refuse(code: "the call \(shown)(...)", at: position) }
+        if scanner.isAt("[") { return refuse(code: "the expression \(shown)[...]", at: position) }
+        if name.contains(".") { return refuse(code: "the expression \(shown)", at: position) }
         if name == "lambda" || name == "not" {
-            return refusal(at: position, found: "the Python keyword `\(shown)`", expected: Self.literalCure)
+            return refuse(code: "the Python keyword `\(shown)`", at: position)
         }
         return refusal(
-            at: position, found: "the word \(shown) without quotes", expected: "a string in quotes, a number or a list")
+            at: position, cause: "The word \(shown) is not in quotes.", cure: "Write a string in quotes, a number or a list.")
     }
 
-    static let literalCure = "a string in quotes, a number or a list. A configuration cannot contain code"
+    static let literalCure = "Write a string in quotes, a number or a list."
+    private static let statementCure = "Write only lines of the form KEY = value."
+
+    private func refuse(
+        code: String, at position: SourcePosition, cure: String = ConfigurationParser.literalCure
+    ) -> DomainConfigurationError {
+        refusal(at: position, cause: "A vm.cfg cannot contain code, such as \(code).", cure: cure)
+    }
 
     /// Refuses a statement that assigns nothing.
     func refuseStatement(startingWith word: String, at start: TextScanner) -> DomainConfigurationError {
         let shown = String(word.prefix(ConfigurationLimits.quotedScalars))
         if Self.statementWords.contains(word) && !scanner.isAt("=") && !scanner.isAt("+") {
-            return refusal(
-                at: start.position, found: "the Python statement `\(shown)`",
-                expected: "only KEY = value. A configuration cannot contain code")
+            return refuse(code: "the Python statement `\(shown)`", at: start.position, cure: Self.statementCure)
         }
         switch scanner.current {
         case UInt8(ascii: "("), UInt8(ascii: "."), UInt8(ascii: "["):
             var code = self
             code.scanner = start
             let refused = code.refuseCode()
-            return refusal(at: start.position, found: refused.found, expected: "only KEY = value. A configuration cannot contain code")
+            return refusal(at: start.position, cause: refused.cause, cure: Self.statementCure)
         default:
             return refusal(
-                at: scanner.position, found: "no \"=\" after the key `\(shown)`", expected: "KEY = value or KEY += value")
+                at: scanner.position, cause: "The key `\(shown)` is not followed by a single \"=\".",
+                cure: "Write KEY = value or KEY += value.")
         }
     }
 
@@ -67,21 +73,19 @@ extension ConfigurationParser {
     ]
 
     /// Refuses the text after a complete value: an operator of an expression, or a typing mistake.
-    func refuseAfterValue(expected: String) -> DomainConfigurationError {
-        guard let byte = scanner.current else { return refuseUnexpected(expected: expected) }
+    func refuseAfterValue(cure: String) -> DomainConfigurationError {
+        guard let byte = scanner.current else { return refuseUnexpected(cure: cure) }
         if Self.operators.contains(byte) {
-            return refusal(
-                at: scanner.position, found: "the operator \(DisplayText.quoted(characterHere()))",
-                expected: Self.literalCure)
+            return refuse(code: "the operator \(DisplayText.quoted(characterHere()))", at: scanner.position)
         }
-        guard TextScanner.isWordStart(byte) else { return refuseUnexpected(expected: expected) }
+        guard TextScanner.isWordStart(byte) else { return refuseUnexpected(cure: cure) }
         var copy = scanner
         let word = copy.take(while: TextScanner.isWordPart)
         let shown = String(word.prefix(ConfigurationLimits.quotedScalars))
         if ["if", "for", "and", "or", "in", "is", "not"].contains(word) {
-            return refusal(at: scanner.position, found: "the operator \"\(shown)\"", expected: Self.literalCure)
+            return refuse(code: "the operator \"\(shown)\"", at: scanner.position)
         }
-        return refusal(at: scanner.position, found: "\"\(shown)\" after a complete value", expected: expected)
+        return refusal(at: scanner.position, cause: "The word \"\(shown)\" is not allowed after a value.", cure: cure)
     }
 
     private static let operators = Set("+-*/%.([<>&|^@?!~".utf8)

@@ -35,8 +35,8 @@ extension ConfigurationParser {
         }
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw refusal(
-                at: position, found: "a string whose escapes are not UTF-8",
-                expected: "the characters directly, or use \\u escapes")
+                at: position, cause: "The escape sequences in the string are not valid UTF-8.",
+                cure: "Write the characters directly, or as \\uHHHH.")
         }
         return ConfigurationValue(.text(text), at: position)
     }
@@ -71,14 +71,14 @@ extension ConfigurationParser {
                 scanner.advance()
             }
         }
-        throw refusal(at: position, found: "a string that is never closed", expected: "the closing quote on the same line")
+        throw refusal(at: position, cause: "The string has no closing quote.", cure: "Add the quote on the same line.")
     }
 
     private func refuseContent(of byte: UInt8, startedAt position: SourcePosition) -> DomainConfigurationError {
         if byte == 0 {
-            return refusal(at: scanner.position, found: "a zero byte in a string", expected: "the string without the zero byte")
+            return refusal(at: scanner.position, cause: "The string contains a zero byte.", cure: "Remove that byte.")
         }
         return refusal(
-            at: position, found: "a string of more than \(ConfigurationLimits.stringBytes) bytes", expected: "a shorter string")
+            at: position, cause: "The string is longer than \(ConfigurationLimits.stringBytes) bytes.", cure: "Shorten it.")
     }
 }

@@ -18,8 +18,8 @@ struct ConfigurationParser {
             if scanner.current == nil { return assignments }
             guard assignments.count < ConfigurationLimits.assignments else {
                 throw refusal(
-                    at: scanner.position, found: "more than \(ConfigurationLimits.assignments) settings",
-                    expected: "each setting once, for one domain only")
+                    at: scanner.position, cause: "The file has more than \(ConfigurationLimits.assignments) settings.",
+                    cure: "Describe only one virtual machine, and set each key once.")
             }
             assignments.append(try parseAssignment())
         }
@@ -28,11 +28,12 @@ struct ConfigurationParser {
     private mutating func parseAssignment() throws(DomainConfigurationError) -> ConfigurationAssignment {
         let start = scanner
         guard let first = scanner.current, TextScanner.isWordStart(first) else {
-            throw refuseUnexpected(expected: "KEY = value. The key can have letters, digits and underscores")
+            throw refuseUnexpected(cure: "Write KEY = value. A key can have letters, digits and underscores.")
         }
         let key = scanner.take(while: TextScanner.isWordPart)
         guard key.utf8.count <= ConfigurationLimits.nameBytes else {
-            throw refusal(at: start.position, found: "a key of \(key.utf8.count) bytes", expected: "KEY = value with a shorter key")
+            throw refusal(
+                at: start.position, cause: "The key is longer than \(ConfigurationLimits.nameBytes) characters.", cure: "Shorten it.")
         }
         scanner.skipBlanks(acrossLines: false)
         let operation: ConfigurationAssignment.Operation
@@ -55,7 +56,7 @@ struct ConfigurationParser {
         scanner.skipBlanks(acrossLines: false)
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else { return }
         if scanner.skip(";") { return }
-        throw refuseAfterValue(expected: "only one value. Put each setting on its own line")
+        throw refuseAfterValue(cure: "Write only one value, and put each setting on its own line.")
     }
 
     /// Reads one literal.
@@ -66,22 +67,22 @@ struct ConfigurationParser {
     mutating func parseValue(depth: Int, isBracketed: Bool) throws(DomainConfigurationError) -> ConfigurationValue {
         let position = scanner.position
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else {
-            throw refuseUnexpected(expected: "a value: a string in quotes, a number or a list")
+            throw refuseUnexpected(cure: Self.literalCure)
         }
         if stringPrefixLength() != nil { return try parseStrings(isBracketed: isBracketed) }
         switch byte {
         case UInt8(ascii: "["), UInt8(ascii: "{"), UInt8(ascii: "("):
             guard depth < ConfigurationLimits.nestingDepth else {
                 throw refusal(
-                    at: position, found: "more than \(ConfigurationLimits.nestingDepth) levels of nested brackets",
-                    expected: "fewer nested lists")
+                    at: position, cause: "The brackets are nested more than \(ConfigurationLimits.nestingDepth) levels deep.",
+                    cure: "Use fewer nested lists.")
             }
             if byte == UInt8(ascii: "[") { return try parseList(depth: depth + 1) }
             return byte == UInt8(ascii: "{") ? try parseDictionary(depth: depth + 1) : try parseParentheses(depth: depth + 1)
         case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "+"): return try parseNumber()
         default:
             guard TextScanner.isWordStart(byte) else {
-                throw refuseUnexpected(expected: "a value: a string in quotes, a number or a list")
+                throw refuseUnexpected(cure: Self.literalCure)
             }
             return try parseWord()
         }
@@ -112,19 +113,21 @@ struct ConfigurationParser {
         _ = scanner.take { TextScanner.isWordPart($0) || $0 == UInt8(ascii: ".") }
         let literal = String(decoding: scanner.bytes[start..<scanner.index], as: UTF8.self)
         guard literal.utf8.count <= ConfigurationLimits.nameBytes else {
-            throw refusal(at: position, found: "a number of \(literal.utf8.count) characters", expected: "a shorter number")
+            throw refusal(
+                at: position, cause: "The number is longer than \(ConfigurationLimits.nameBytes) characters.", cure: "Shorten it.")
         }
         switch Numeral(literal) {
         case .integer(let value, let isOctal):
             if isOctal {
-                warnings.add("\(DisplayText.quoted(literal)) has a leading zero, so it is octal and means \(value).", at: position)
+                warnings.add(
+                    "The number \(DisplayText.quoted(literal)) has a leading zero, so it is octal and means \(value).", at: position)
             }
             return ConfigurationValue(.number(value), at: position)
         case .kept: return ConfigurationValue(.numeral(literal), at: position)
         case .malformed:
             throw refusal(
-                at: position, found: "the invalid number \(DisplayText.quoted(literal))",
-                expected: "a number without a unit and without leading zeros, or put text in quotes")
+                at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
+                cure: "Write a number without a unit and without leading zeros. If the value is text, put it in quotes.")
         }
     }
 }

@@ -1,4 +1,4 @@
-/// The reason why a configuration was refused: the position, the text that was found there, and the text that was expected.
+/// The reason why a configuration was refused: the position, the mistake, and how to fix it.
 package struct DomainConfigurationError: Error, Hashable, Sendable {
     /// The file's name as the caller gave it.
     package let file: String
@@ -6,21 +6,21 @@ package struct DomainConfigurationError: Error, Hashable, Sendable {
     package let line: Int
     /// The column of the mistake, counted from 1 in Unicode scalars.
     package let column: Int
-    /// The text that was found, as the object of "Found …".
-    package let found: String
-    /// The text that was expected, as the object of "Write …".
-    package let expected: String
+    /// The mistake, as a whole sentence.
+    package let cause: String
+    /// How to fix the mistake, in whole sentences.
+    package let cure: String
 
-    package init(file: String, at position: SourcePosition, found: String, expected: String) {
+    package init(file: String, at position: SourcePosition, cause: String, cure: String) {
         self.file = file
         self.line = position.line
         self.column = position.column
-        self.found = found
-        self.expected = expected
+        self.cause = cause
+        self.cure = cure
     }
 
-    /// `FILE:LINE:COLUMN: `, then one sentence of cause and one of cure.
+    /// `FILE:LINE:COLUMN: `, then the cause and the cure.
     package var message: String {
-        "\(DisplayText.printable(file)):\(line):\(column): Found \(found). Write \(expected)."
+        "\(DisplayText.printable(file)):\(line):\(column): \(cause) \(cure)"
     }
 }

@@ -36,7 +36,7 @@ extension NetworkAddress {
     static func required(_ text: String) throws(AgentHalt) -> NetworkAddress {
         guard let address = NetworkAddress(text) else {
             throw AgentHalt(
-                message: "The address \(text.prefix(80)) in agent.json is not HOST:PORT. Correct it, then restart the agent.")
+                message: "The address \(text.prefix(80)) in agent.json must have the form HOST:PORT. Correct it, then restart the agent.")
         }
         return address
     }
@@ -48,7 +48,7 @@ extension UniqueIdentifier {
     /// - Throws: `AgentHalt`, because the agent cannot start without it.
     static func required(_ text: String) throws(AgentHalt) -> UniqueIdentifier {
         guard let identifier = UniqueIdentifier(text) else {
-            throw AgentHalt(message: "\(text.prefix(80)) in agent.json is not a UUID. Restore agent.json from a copy.")
+            throw AgentHalt(message: "The value \(text.prefix(80)) in agent.json is not a UUID. Restore agent.json from a copy.")
         }
         return identifier
     }

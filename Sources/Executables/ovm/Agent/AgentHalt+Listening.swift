@@ -16,8 +16,8 @@ extension AgentHalt {
             }
         return AgentHalt(
             message: """
-                Cannot listen on \(address): \(obstacle.cause). \(obstacle.cure), or change `\(setting)` in agent.json. Then restart the \
-                agent.
+                The agent cannot listen on \(address), because \(obstacle.cause). \(obstacle.cure), or change `\(setting)` in agent.json. \
+                Then restart the agent.
                 """)
     }
 

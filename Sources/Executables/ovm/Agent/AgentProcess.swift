@@ -121,7 +121,7 @@ struct AgentProcess {
             signOn: IdentityProvider(file: directory.signOnFile, clock: SystemClock(), group: loops, log: Logger(label: "ovm.sso")),
             pages: pages, loops: loops, agentExecutor: loop.executor)
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)
-        log.info("agent started: server \(configuration.name) (\(configuration.server)), pool \(configuration.poolName)")
+        log.info("The agent has started as server \(configuration.name) (\(configuration.server)) of pool \"\(configuration.poolName)\".")
         do {
             try await serve(
                 loop, server, at: query,
@@ -135,19 +135,19 @@ struct AgentProcess {
             throw error
         }
         await network.close()
-        log.info("agent stopped; the virtual machines keep running")
+        log.info("The agent has stopped. The virtual machines keep running.")
     }
 
     private func record(_ history: UsageHistory, _ hypervisor: any HypervisorPort) async {
         await history.keepRecording(
             clock: SystemClock(), usage: { () async throws(HypervisorError) in try await hypervisor.usage() },
-            report: { cause in log.error("the load of the virtual machines is not recorded: \(cause)") })
+            report: { cause in log.error("The load of the virtual machines cannot be recorded. \(cause)") })
     }
 
     private func countRuns() async {
         await RunCounter(of: directory).keepCounting { error in
             log.error(
-                "cannot update the run counter (used to detect a data directory that was restored from an old copy): \(error.message)")
+                "The agent cannot update the run counter, which detects a data directory restored from an old copy. \(error.message)")
         }
     }
 
@@ -188,7 +188,7 @@ struct AgentProcess {
     ) async throws -> any HypervisorPort & ConsolePort {
         switch configuration.hypervisor {
         case .simulated:
-            log.info("the hypervisor is simulated (agent.json): no real virtual machines run")
+            log.info("The hypervisor is simulated, as set in agent.json. No real virtual machine runs.")
             return try await SimulatedHypervisor.connect(socketPath: directory.simulatedSocket)
         case .xen:
             let start = XenStart()

@@ -28,7 +28,7 @@ enum ClientSession {
                 // Status 3 means that nothing was changed.
                 if hasWritten, (error as? ClientError)?.exitCode == 3 {
                     throw ClientError.outcomeUnknown(
-                        cause: "contact with the Server Pool Master was lost midway, so the command may be only partly done.")
+                        cause: "Contact with the Server Pool Master was lost midway, so the command may be only partly done.")
                 }
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
                 throw error
@@ -103,7 +103,7 @@ extension PoolClient {
             try await isOwn ? Self.asking(afterBegun: begun) { () throws(ClientError) in try await follow(begun) } : follow(begun)
         }
         guard task.status == "done" else {
-            Console.complain(task.cause ?? "Task \(task.id), \(task.kind) \(task.target), was \(task.status).")
+            Console.complain(task.cause ?? "Task \(task.id) (\(task.kind) \(task.target)) was \(task.status).")
             throw ExitCode(1)
         }
         return task

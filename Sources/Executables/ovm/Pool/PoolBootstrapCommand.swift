@@ -88,7 +88,7 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
         do {
             let setup = try server.setup()
             let pool = try PoolBootstrap(setup: setup, poolName: name, storage: SQLiteFounding()).run()
-            print("Pool \(name) (\(pool)) was created on server \(setup.name) in \(setup.directory.path).")
+            print("Pool \"\(name)\" (\(pool)) was created on server \(setup.name) in \(setup.directory.path).")
             try AgentStarter(setup).start(unlessAsked: server.noStart)
             print("To add a server: ovm pool token create --pool \(setup.directory.poolFile)")
         } catch {

@@ -54,7 +54,7 @@ struct PoolJoinCommand: AsyncParsableCommand {
             }
             let joined = try await join.run()
             warn(joined.warnings)
-            print("Server \(setup.name) joined pool \(joined.poolName) as number \(joined.server).")
+            print("Server \(setup.name) joined pool \"\(joined.poolName)\" as server number \(joined.server).")
             try AgentStarter(setup).start(unlessAsked: server.noStart)
         } catch {
             throw Refusal.exit(with: error)

@@ -30,7 +30,7 @@ package struct CreateMachineRequest: Codable, Hashable, Sendable {
     /// repository with the most free space, on shared storage if possible.
     package var repository: String?
     package var disks: [NewDiskRequest]?
-    /// The name of a CD image, for example to install a system from.
+    /// The name of an ISO file, for example to install a system from.
     package var cd: String?
     /// The bridge of each network interface. From the template if absent, or else one interface with the bridge that most servers have.
     package var networks: [String]?

@@ -137,16 +137,16 @@ package enum JoinTokenTextError: Error, Hashable, Sendable {
         switch self {
         case .tooLong(let bytes):
             """
-            This text is too long for a join token: \(bytes) bytes, limit \(JoinTokenText.longestText). \
+            A join token has at most \(JoinTokenText.longestText) bytes, but this text has \(bytes). \
             Copy the one line that `ovm pool token create` printed.
             """
         case .notAToken:
-            "This is not a join token: it does not begin with `ovm1.`. Copy the whole line that `ovm pool token create` printed."
+            "This is not a join token. A join token begins with `ovm1.`. Copy the whole line that `ovm pool token create` printed."
         case .otherVersion:
             "This join token is from another version of ovm. Install the pool's version of ovm here, then join again."
         case .damaged:
             """
-            This join token is damaged: its checksum does not match. \
+            This join token is damaged. Its checksum does not match. \
             Copy the whole line that `ovm pool token create` printed, or create another token.
             """
         }

@@ -13,7 +13,7 @@ package struct AdoptRepositoryRequest: Codable, Hashable, Sendable {
 
 /// The content of an Oracle VM 2.x repository, and what becomes of it.
 package struct AdoptionDocument: Codable, Hashable, Sendable {
-    /// CD images and shared disks first, then templates and virtual machines, and then everything that is left out.
+    /// ISO files and shared disks first, then templates and virtual machines, and then everything that is left out.
     package var objects: [AdoptedObjectDocument]
     /// The number of new objects that another request has to adopt. One request adopts only some, because each of them needs a write.
     package var remaining: Int

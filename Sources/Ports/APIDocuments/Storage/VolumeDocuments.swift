@@ -1,4 +1,4 @@
-/// A disk, a CD image or another file of the pool's storage (`GET /v1/volumes/{name}`).
+/// A disk, an ISO file or another file of the pool's storage (`GET /v1/volumes/{name}`).
 package struct VolumeDocument: Codable, Hashable, Sendable {
     package var name: String
     package var id: UInt64
@@ -179,7 +179,7 @@ package struct UploadRequest: Codable, Hashable, Sendable {
 package struct ChangeVolumeRequest: Codable, Hashable, Sendable {
     /// The new size. A volume never shrinks.
     package var sizeMiB: Int?
-    /// Whether all accounts may use a CD image or a package.
+    /// Whether all accounts may use an ISO file or a package.
     package var approved: Bool?
 
     package init(sizeMiB: Int? = nil, approved: Bool? = nil) {

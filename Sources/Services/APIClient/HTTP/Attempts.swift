@@ -41,15 +41,15 @@ struct Attempts {
         switch problem.kind {
         case .noMaster:
             masterless.append(address)
-            causes.append("\(address): \(Self.cause(of: problem, after: "The pool is not available: "))")
+            causes.append("Server \(address) reports: \(Self.cause(of: problem, after: "The pool is not available. "))")
             pause = Self.retryAfter(response.headers)
             return nil
         case .outcomeUnknown:
-            let opening = "The result of the request is unknown: "
+            let opening = "The result of the request is unknown. "
             let cause = problem.detail.hasPrefix(opening) ? Self.cause(of: problem, after: opening) : problem.detail
             if !isRepeatable { throw .outcomeUnknown(cause: cause) }
             doubt = cause
-            causes.append("\(address): \(problem.detail)")
+            causes.append("Server \(address) reports: \(cause)")
             pause = Self.retryAfter(response.headers)
             return nil
         case .tooMany where problem.refusal == nil && Self.retryAfter(response.headers) <= .seconds(1):
@@ -65,9 +65,9 @@ struct Attempts {
     mutating func note(_ failure: AttemptFailure, at address: NetworkAddress) throws(ClientError) {
         switch failure {
         case .notSent(let cause):
-            causes.append("\(address): \(Self.sentence(cause))")
+            causes.append(SentenceText.of("The connection to \(address) failed", cause: cause))
         case .lost(let cause):
-            let told = "\(address): \(Self.sentence(cause))"
+            let told = SentenceText.of("The request to \(address) was interrupted", cause: cause)
             if !isRepeatable { throw .outcomeUnknown(cause: told) }
             causes.append(told)
             doubt = told
@@ -110,11 +110,5 @@ struct Attempts {
     private static func retryAfter(_ headers: HTTPHeaders) -> Duration {
         guard let text = headers.first(name: "Retry-After"), let seconds = Int(text), seconds > 0 else { return shortestPause }
         return min(.seconds(seconds), longestPause)
-    }
-
-    /// Makes a sentence with a capital letter and a full stop, because several causes follow one another.
-    private static func sentence(_ cause: String) -> String {
-        let ended = cause.hasSuffix(".") ? cause : cause + "."
-        return ended.prefix(1).uppercased() + ended.dropFirst()
     }
 }

@@ -81,7 +81,7 @@ package actor FailoverClient {
                     if takesOtherToken(after: error) { return try await send(request) }
                     throw error
                 } catch {
-                    throw .badAnswer(cause: "The answer of \(address) cannot be used: \(error).")
+                    throw .badAnswer(cause: "The answer of \(address) cannot be used (\(error)).")
                 }
             }
             if let answer = try await readOlderState(request, of: attempts.masterless) { return answer }
@@ -109,7 +109,7 @@ package actor FailoverClient {
                     if takesOtherToken(after: error) { return try await open(request) }
                     throw error
                 } catch {
-                    throw .badAnswer(cause: "The answer of \(address) cannot be used: \(error).")
+                    throw .badAnswer(cause: "The answer of \(address) cannot be used (\(error)).")
                 }
             }
             if let opened = try await openOlderState(request, of: attempts.masterless) { return opened }

@@ -56,11 +56,8 @@ package enum FirstContact {
             channel = try await bootstrap.connect(host: address.host, port: address.port).get()
         } catch {
             identity.fail(error)
-            let cause = ConnectionFailureText.text(of: error)
-            throw .taskFailed(
-                cause:
-                    "\(address) cannot be reached: \(cause). Check the address and the port, and that the server's agent is running."
-            )
+            let failure = SentenceText.of("\(address) cannot be reached", cause: ConnectionFailureText.text(of: error))
+            throw .taskFailed(cause: "\(failure) Check the address and the port, and that the server's agent is running.")
         }
         defer { channel.close(promise: nil) }
         do { return try await identity.futureResult.get() } catch { throw wrongPort(address) }

@@ -106,7 +106,7 @@ final class HTTPConnection: Sendable {
     private func schedule(after time: Duration) -> Scheduled<Void> {
         let handler = handler
         return channel.eventLoop.scheduleTask(in: TimeAmount(time)) {
-            handler.value.giveUp(.lost(cause: "no complete answer arrived within \(time)"))
+            handler.value.giveUp(.lost(cause: "no complete answer arrived within \(SentenceText.span(time))"))
         }
     }
 

@@ -10,7 +10,7 @@ package enum ExplanationText {
                 ?? "Even without this obstacle, no server could run \(explanation.machine)."
             table.note = "\(obstacle) \(place)"
         } else {
-            let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start: no server can run it."
+            let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, because no server can run it."
             table.note = "\(explanation.machine) \(verdict)"
         }
         return table
@@ -36,7 +36,7 @@ package enum ExplanationText {
 
     private static func verdict(of check: MigrationCheckDocument) -> String {
         if let obstacle = check.obstacle { return "\(check.machine) cannot migrate now. \(obstacle)" }
-        guard let chosen = check.chosen else { return "\(check.machine) cannot migrate: no other server can run it." }
+        guard let chosen = check.chosen else { return "\(check.machine) cannot migrate, because no other server can run it." }
         return """
             \(check.machine) can migrate from \(check.from) to \(chosen)\
             \(check.isLive ? " while it runs" : ". It will be paused during the migration").

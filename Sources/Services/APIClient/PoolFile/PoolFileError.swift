@@ -1,3 +1,5 @@
+import APIDocuments
+
 /// An error of the pool file.
 package enum PoolFileError: Error, Hashable, Sendable {
     /// None of `places` exists.
@@ -32,11 +34,12 @@ package enum PoolFileError: Error, Hashable, Sendable {
             """
         case .unreadable(let path, let cause):
             """
-            The pool file \(path) cannot be read: \(cause). Run this command as the owner of the file, or choose another file with \
-            --pool FILE.
+            \(SentenceText.of("The pool file \(path) cannot be read", cause: cause)) Run this command as the owner of the file, or \
+            choose another file with --pool FILE.
             """
         case .unwritable(let path, let cause):
-            "The pool file \(path) cannot be written: \(cause). Run this command as a user who can write it, or choose another file."
+            SentenceText.of("The pool file \(path) cannot be written", cause: cause)
+                + " Run this command as a user who can write the file, or choose another file."
         case .exists(let path):
             "\(path) already exists. Choose another file name, or delete this file first."
         case .loggedOut(let path):
@@ -44,7 +47,8 @@ package enum PoolFileError: Error, Hashable, Sendable {
         case .otherPool(let path):
             "The pool file \(path) belongs to another pool. Choose another file name with --pool FILE."
         case .malformed(let path, let cause):
-            "The pool file \(path) is damaged: \(cause). Restore the file from a copy, or delete it and run `ovm login --server ADDRESS`."
+            SentenceText.of("The pool file \(path) is damaged", cause: cause)
+                + " Restore the file from a copy, or delete it and run `ovm login --server ADDRESS`."
         }
     }
 }

@@ -33,7 +33,7 @@ package enum RuleText {
             rule.broken.isEmpty
             ? ""
             : " These virtual machines break the rule: \(rule.broken.map(text(of:)).joined(separator: "; ")). The pool does not move them."
-        return "Rule \(rule.name) is \(verb)." + broken
+        return "Rule \"\(rule.name)\" is \(verb)." + broken
     }
 
     private static func over(_ rule: RuleDocument) -> String {

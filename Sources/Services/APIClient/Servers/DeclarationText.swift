@@ -10,7 +10,7 @@ package enum DeclarationText {
         let name = TextTable.printable(server.name)
         if server.session == nil {
             return """
-                Server \(name) does not need to be declared dead: it was never active in the pool and has no virtual machines. To remove \
+                Server \(name) does not need to be declared dead. It was never active in the pool and has no virtual machines. To remove \
                 the server, run `ovm server remove \(name)`.
                 """
         }
@@ -28,7 +28,7 @@ package enum DeclarationText {
     package static func facts(about server: ServerDocument, lastSign: EventDocument?) -> String {
         let name = TextTable.printable(server.name)
         var lines = [
-            lastSign.map { "No sign of life from server \(name) since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
+            lastSign.map { "Server \(name) has been silent since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
                 ?? "The pool's history has no sign of life from server \(name)."
         ]
         if server.status == "blocked" { lines.append("The agent of server \(name) waits for an operator, so the server is probably on.") }

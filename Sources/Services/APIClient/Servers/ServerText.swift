@@ -27,7 +27,7 @@ package enum ServerText {
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
         list.add("to do", server.obstacle)
         if let time = server.facts?.slowWriteMilliseconds {
-            list.add("to do", "Move the agent's data directory to a faster disk: a write takes \(time) ms, which delays a failover.")
+            list.add("to do", "Move the agent's data directory to a faster disk. A write takes \(time) ms, which delays a failover.")
         }
         list.add("roles", server.roles.joined(separator: ", "))
         list.add("addresses", "peers \(server.peerAddress), query \(server.queryAddress)")
@@ -41,7 +41,7 @@ package enum ServerText {
         if let hardware = server.hardware { list.add("hardware", hardware) }
         list.add("virtual machines", String(server.machineCount))
         for machine in server.machines ?? [] {
-            list.add("", "\(machine.name), \(machine.status)" + (machine.obstacle.map { ", fits on no other server: \($0)" } ?? ""))
+            list.add("", "\(machine.name), \(machine.status)" + (machine.obstacle.map { ", fits on no other server. \($0)" } ?? ""))
         }
         list.add("unmanaged domains", (server.strays ?? []).map { "\($0.machine), domain \($0.domain): not started by the pool" })
         list.add("free", text(of: server.free))
@@ -79,7 +79,7 @@ package enum ServerText {
         var table = TextTable([.init("STILL THERE"), .init("STATUS", isStatus: true), .init("ELSEWHERE")])
         if let cure = server.obstacle {
             for machine in machines { table.add([machine.name, machine.status, "not before the server is back or declared dead"]) }
-            let text = "\(name) is in maintenance, but it is \(server.status): its virtual machines cannot move. \(cure)"
+            let text = "\(name) is in maintenance, but it is \(server.status), so its virtual machines cannot move. \(cure)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
         for machine in machines { table.add([machine.name, machine.status, machine.obstacle ?? "fits"]) }

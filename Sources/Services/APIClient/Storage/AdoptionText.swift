@@ -20,7 +20,7 @@ package enum AdoptionText {
         guard !adoption.objects.isEmpty else {
             return TextBlocks([
                 """
-                Repository \(repository) does not look like an Oracle VM repository: it has none of the folders running_pool, seed_pool, \
+                Repository "\(repository)" does not look like an Oracle VM repository. It has none of the folders running_pool, seed_pool, \
                 iso_pool, publish_pool and sharedDisk. Check the path with `ovm storage show \(repository)`.\n
                 """
             ])

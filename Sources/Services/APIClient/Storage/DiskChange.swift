@@ -22,7 +22,7 @@ extension PoolClient {
         }
         let volume = try await volume(name)
         guard volume.kind != "iso" else {
-            throw .badRequest(cause: "\(name) is a CD image. Insert it into a CD drive: `ovm vm cd insert \(machine) \(name)`.")
+            throw .badRequest(cause: "\"\(name)\" is an ISO file. Insert it into a CD drive: `ovm vm cd insert \(machine) \(name)`.")
         }
         guard rest.isEmpty else { return DiskChange(changed: try await attachDisk(volume.path + rest, to: machine), note: nil) }
         guard let device = MachineDevices(of: try await self.machine(machine))?.freeDisk else {
@@ -36,7 +36,7 @@ extension PoolClient {
         return DiskChange(
             changed: changed,
             note: """
-                In the guest, the disk \(name) is \(device). For another device name, detach the disk, then attach it again: \
+                In the guest, the disk "\(name)" is \(device). For another device name, detach the disk, then attach it again: \
                 `ovm vm disk attach \(machine) '\(name),raw,DEVICE,w'`.
                 """)
     }
@@ -52,7 +52,8 @@ extension PoolClient {
         if found == nil, DeviceNames.volume(in: disk) != nil, let volume = try await visibleVolume(disk) {
             found = disks.first { $0.path == volume.path }
             guard found != nil else {
-                throw .badRequest(cause: "Disk \(disk) is not attached to \(machine). `ovm vm show \(machine)` lists the attached disks.")
+                throw .badRequest(
+                    cause: "Disk \"\(disk)\" is not attached to \(machine). `ovm vm show \(machine)` lists the attached disks.")
             }
             name = disk
         }

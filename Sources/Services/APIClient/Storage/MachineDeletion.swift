@@ -11,7 +11,7 @@ extension PoolClient {
         var kept: [String] = []
         for volume in volumes where volume.kind != "iso" {
             guard let present = try await visibleVolume(volume.name), present.status != "deleting" else { continue }
-            kept.append("\(volume.name) (\(Self.reason(for: present)))")
+            kept.append("\"\(volume.name)\" (\(Self.reason(for: present)))")
         }
         let known = Set(volumes.map(\.path))
         kept += paths.filter { !known.contains($0) }.map { "\($0) (the pool does not manage it)" }
@@ -20,7 +20,7 @@ extension PoolClient {
 
     private static func reason(for volume: VolumeDocument) -> String {
         if !volume.machines.isEmpty { return "also used by \(volume.machines.joined(separator: ", "))" }
-        if let template = volume.template { return "template \(template) uses it" }
+        if let template = volume.template { return "template \"\(template)\" uses it" }
         return "it belongs to \(volume.owner ?? "another account"), or another virtual machine uses it"
     }
 

@@ -36,12 +36,12 @@ package actor OutgoingFile {
         }
     }
 
-    /// Refuses a disk image that somebody uploads as a CD image. A machine could not boot from it.
+    /// Refuses a disk image that somebody uploads as an ISO file. A machine could not boot from it.
     package func requireCDImage() throws(ClientError) {
         guard let format = PackageMember.Format(beginningWith: Array(try read(Int(min(16, length)), at: 0))) else { return }
         throw .badRequest(
             cause: """
-                \(path) is a disk image (\(format.rawValue)), not a CD image. Make a disk from it with `ovm disk import \(path)`, or a \
+                \(path) is a disk image (\(format.rawValue)), not an ISO file. Make a disk from it with `ovm disk import \(path)`, or a \
                 template with `ovm template import \(path)`.
                 """)
     }

@@ -35,11 +35,12 @@ extension PoolClient {
         return made
     }
 
-    /// Runs requests about a CD image. If there is none with this name, the refusal names the list of CD images.
+    /// Runs requests about an ISO file. If there is none with this name, the refusal names the list of ISO files.
     package func aboutImage<Value>(_ body: (PoolClient) async throws(ClientError) -> Value) async throws(ClientError) -> Value {
         do throws(ClientError) { return try await body(self) } catch {
             guard case .problem(var problem) = error else { throw error }
             problem.detail = problem.detail.replacing("GET /v1/volumes.", with: "GET /v1/volumes?kind=iso.")
+            problem.detail = problem.detail.replacing("There is no volume ", with: "There is no ISO file ")
             throw .problem(problem)
         }
     }

@@ -41,7 +41,7 @@ extension RepositoryText {
     /// The message after a repository was added.
     package static func sentence(of repository: RepositoryDocument) -> String {
         let space = repository.freeMiB.map { " with \(QuantityText.memory(mebibytes: $0)) free" } ?? ""
-        let begin = TextTable.printable("Repository \(repository.name) is \(repository.status)\(space).")
+        let begin = TextTable.printable("Repository \"\(repository.name)\" is \(repository.status)\(space).")
         switch repository.servers.count {
         case 0: return "\(begin) No server has reported it yet."
         case 1:
@@ -50,7 +50,7 @@ extension RepositoryText {
                 \(begin) Only server \(repository.servers[0]) sees it, so virtual machines with disks in this repository cannot \
                 migrate. If the storage is shared, mount it under the same path on the other servers.
                 """)
-        default: return TextTable.printable("\(begin) Servers: \(repository.servers.joined(separator: ", ")).")
+        default: return TextTable.printable("\(begin) These servers see it: \(repository.servers.joined(separator: ", ")).")
         }
     }
 }

@@ -68,7 +68,7 @@ extension RepositoryText {
         blocks.append(sentence(strangers: strangers, repositories: check.repositories.count))
         for repository in check.repositories where !repository.missing.isEmpty {
             let names = TextTable.printable(repository.missing.joined(separator: ", "))
-            blocks.append("Repository \(repository.name) has no files for these volumes: \(names). Restore them from a backup.\n")
+            blocks.append("Repository \"\(repository.name)\" is missing these disks or ISO files: \(names). Restore them from a backup.\n")
         }
         return TextBlocks(blocks)
     }

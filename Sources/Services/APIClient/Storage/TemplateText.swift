@@ -44,6 +44,6 @@ package enum TemplateText {
     package static func sentence(of template: TemplateDocument) -> String {
         let task = template.task.map { " Task \($0) is creating its disks." } ?? ""
         let approval = template.approved ? "" : " A manager can let all accounts use it: `ovm template approve \(template.name)`."
-        return TextTable.printable("Template \(template.name) is \(template.status).\(task)\(approval)")
+        return TextTable.printable("Template \"\(template.name)\" is \(template.status).\(task)\(approval)")
     }
 }

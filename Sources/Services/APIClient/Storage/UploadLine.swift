@@ -70,7 +70,7 @@ package struct UploadLine: Hashable, Sendable {
         switch step {
         case .comparing(let bytes): "comparing the file with the part that is already uploaded, \(part(bytes))"
         case .sending(let bytes): part(bytes) + pace(at: bytes)
-        case .completing: "all bytes have arrived; the server is finishing the upload"
+        case .completing: "all bytes have arrived, and the server is finishing the upload"
         case .waiting(let cause): cause
         }
     }

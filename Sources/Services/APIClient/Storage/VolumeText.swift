@@ -1,6 +1,6 @@
 package import APIDocuments
 
-/// Disks, CD images and other volumes as text for people.
+/// Disks, ISO files and other volumes as text for people.
 package enum VolumeText {
     /// - Parameter isMixed: whether the volumes have several kinds. Then a column names them.
     package static func table(of volumes: [VolumeDocument], isMixed: Bool = false) -> TextTable {
@@ -50,7 +50,8 @@ package enum VolumeText {
     /// The message after a disk was created or changed.
     package static func sentence(of disk: VolumeDocument) -> String {
         let task = disk.task.map { " Task \($0) is in progress." } ?? ""
-        return TextTable.printable("\(disk.name) is \(disk.status): \(size(of: disk)) in repository \(disk.repository).\(task)")
+        let name = "\(disk.kind == "iso" ? "ISO file" : "Disk") \"\(disk.name)\""
+        return TextTable.printable("\(name) is \(disk.status) (\(size(of: disk)) in repository \"\(disk.repository)\").\(task)")
     }
 
     /// The command that deletes a volume.

@@ -50,7 +50,8 @@ package struct VolumeUpload: Sendable {
                 let cause = try Self.causeOfPause(error)
                 guard ContinuousClock.now - lastSuccess < rhythm.patience else {
                     let told = "\(QuantityText.bytes(arrived)) of \(QuantityText.bytes(file.length)) have arrived."
-                    throw .taskFailed(cause: "The upload of \(volume) was interrupted: \(cause) \(told) Repeat the command to continue.")
+                    throw .taskFailed(
+                        cause: "The upload of \"\(volume)\" was interrupted. \(cause) \(told) Repeat the command to continue.")
                 }
                 // A server forgets the upload as soon as it has all bytes.
                 report(arrived == file.length ? .completing : .waiting(cause: cause))
@@ -79,7 +80,7 @@ package struct VolumeUpload: Sendable {
         guard begun.length == file.length else {
             throw ClientError.badRequest(
                 cause: """
-                    The unfinished upload of \(volume) began with a file of \(begun.length) bytes, but this file has \(file.length) bytes. \
+                    The unfinished upload of "\(volume)" began with a file of \(begun.length) bytes, but this file has \(file.length). \
                     Continue with the original file, or upload this file under another name.
                     """)
         }
@@ -94,7 +95,7 @@ package struct VolumeUpload: Sendable {
         guard await file.digest?.hexadecimal != digest else { return volume }
         throw ClientError.badRequest(
             cause: """
-                The pool already has a different file named \(volume.name) (SHA-256 \(digest)). Delete the file in the pool with \
+                The pool already has a different file named "\(volume.name)" (SHA-256 \(digest)). Delete the file in the pool with \
                 `\(VolumeText.deletion(of: volume))`, or upload your file under another name.
                 """)
     }
@@ -163,12 +164,13 @@ package struct VolumeUpload: Sendable {
         switch error {
         case let pause as UploadPause: return pause.cause
         case AttemptFailure.cancelled: throw .cancelled
-        case let failure as AttemptFailure: return "The connection was lost: \(ConnectionFailureText.text(of: failure))."
+        case let failure as AttemptFailure:
+            return SentenceText.of("The connection was lost", cause: ConnectionFailureText.text(of: failure))
         case let error as ClientError where error.meansNothingDone: return error.message
         case ClientError.problem(let problem) where problem.kind == .notFound:
-            throw .taskFailed(cause: "Somebody cancelled the upload or deleted the volume. Repeat the command to begin again.")
+            throw .taskFailed(cause: "Somebody cancelled the upload or deleted the unfinished file. Repeat the command to begin again.")
         case let error as ClientError: throw error
-        default: throw .badAnswer(cause: "The upload failed: \(error).")
+        default: throw .badAnswer(cause: "The upload failed (\(error)).")
         }
     }
 }

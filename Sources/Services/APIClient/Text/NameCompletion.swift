@@ -22,7 +22,7 @@ package struct NameCompletion: Sendable {
         case disk
         case iso
         case template
-        /// A machine's disk, a CD image or another volume.
+        /// A machine's disk, an ISO file or another volume.
         case volume
     }
 

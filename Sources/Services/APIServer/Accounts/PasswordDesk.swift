@@ -37,7 +37,7 @@ actor PasswordDesk {
             let record = PasswordRecord(salt: salt, hash: hash, cost: .standard)
         else {
             throw APIRefusal(
-                .internalError, cause: "This server does not have enough free memory to hash a password.", cure: "Use another server.")
+                .internalError, cause: "This server does not have enough free memory to process a password.", cure: "Use another server.")
         }
         return record
     }

@@ -125,7 +125,7 @@ extension PoolAPI {
         guard !isOverflown, bounds.contains(milliseconds) else {
             throw APIRefusal(
                 .badRequest, cause: "\(subject) cannot have such a \(seconds < bounds.lowerBound / 1_000 ? "short" : "long") lifetime.",
-                cure: "Choose \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
+                cure: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
         }
         return milliseconds
     }

@@ -22,7 +22,7 @@ package struct APIRefusal: Error, Hashable, Sendable {
     static func notFound(
         _ noun: String, _ name: String, among names: [String] = [], remedy: String? = nil, list: String
     ) -> APIRefusal {
-        let hint = NearestName.find(name, among: names).map { "Did you mean \($0)? " } ?? ""
+        let hint = NearestName.find(name, among: names).map { "Did you mean \"\($0)\"? " } ?? ""
         let cure = hint + (remedy.map { $0 + " " } ?? "") + "For a list, use \(list)."
         return APIRefusal(.notFound, cause: "There is no \(noun) \(shown(name)).", cure: cure)
     }
@@ -46,7 +46,7 @@ package struct APIRefusal: Error, Hashable, Sendable {
     }
 
     static let bodyTooSlow = APIRefusal(
-        .tooSlow, cause: "The request's body did not arrive within \(APILimits.bodyPatience).",
+        .tooSlow, cause: "The request's body did not arrive within \(SentenceText.span(APILimits.bodyPatience)).",
         cure: "Check the network connection, then try again.")
 
     /// The refusal for a body with another `Content-Type` than the route accepts.

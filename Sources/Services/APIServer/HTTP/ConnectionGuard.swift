@@ -176,7 +176,7 @@ final class ConnectionGuard: ChannelDuplexHandler {
 
     private static func slowHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
         let refusal = APIRefusal(
-            .tooSlow, cause: "The request's headers did not arrive within \(APILimits.headPatience).",
+            .tooSlow, cause: "The request's headers did not arrive within \(SentenceText.span(APILimits.headPatience)).",
             cure: "Check the network connection, then try again.")
         return text(of: refusal, "408 Request Timeout", allocator)
     }

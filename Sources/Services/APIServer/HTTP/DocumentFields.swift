@@ -17,7 +17,7 @@ struct DocumentFields: Hashable, Sendable {
         } catch {
             // Our own documents can always be encoded.
             throw APIRefusal(
-                .internalError, cause: "Internal error: the server cannot read the fields of an object.",
+                .internalError, cause: "The server cannot read the fields of an object because of an internal error.",
                 cure: "Report this error, and attach the agent's log.")
         }
     }

@@ -33,7 +33,8 @@ struct MachineReading: Hashable, Sendable {
     static func parse(_ text: String) throws(APIRefusal) -> DomainConfiguration {
         guard text.utf8.count <= APILimits.configurationBytes else {
             throw APIRefusal(
-                .tooLarge, cause: "The configuration is too large: \(text.utf8.count) bytes, limit \(APILimits.configurationBytes).",
+                .tooLarge,
+                cause: "A configuration can have at most \(APILimits.configurationBytes) bytes, but this one has \(text.utf8.count).",
                 cure: "Send the vm.cfg of one virtual machine.")
         }
         do {
@@ -41,8 +42,8 @@ struct MachineReading: Hashable, Sendable {
         } catch {
             var refusal = APIRefusal(
                 .badConfiguration,
-                cause: "The configuration has an error in line \(error.line), column \(error.column): found \(error.found).",
-                cure: "Write \(error.expected).")
+                cause: "The configuration has an error in line \(error.line), column \(error.column). \(error.cause)",
+                cure: error.cure)
             refusal.problem.line = error.line
             refusal.problem.column = error.column
             throw refusal
@@ -61,7 +62,7 @@ struct MachineReading: Hashable, Sendable {
         guard let name = VirtualMachineName(configured) else {
             throw APIRefusal(
                 .badConfiguration,
-                cause: "The configuration has an invalid `name`: \(APIRefusal.shown(configured)).",
+                cause: "The name \(APIRefusal.shown(configured)) in the configuration is not valid.",
                 cure: "Write \(expectedName). Or choose the name in the command: `ovm vm create NAME -f FILE`.")
         }
         return name

@@ -41,7 +41,9 @@ extension PoolAPI {
 
     private static func check(_ wanted: ChangeMachineRequest) throws(APIRefusal) {
         if let count = wanted.maximumMemoryMiB { _ = try memory(count, "maximum memory in MiB") }
-        if let count = wanted.maximumVirtualCPUs { try check(count, "maximum number of virtual CPUs", 1...PoolLimits.virtualCPUs) }
+        if let count = wanted.maximumVirtualCPUs {
+            try check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
+        }
         if let order = wanted.bootOrder {
             let isValid = (1...4).contains(order.utf8.count) && order.allSatisfy { bootLetters.contains($0) }
             guard isValid else {
@@ -59,7 +61,7 @@ extension PoolAPI {
     static func checkDescription(_ text: String) throws(APIRefusal) {
         guard text.utf8.count <= descriptionBytes else {
             throw APIRefusal(
-                .tooLarge, cause: "The description is too long: \(text.utf8.count) bytes, limit \(descriptionBytes).",
+                .tooLarge, cause: "A description can have at most \(descriptionBytes) bytes, but this one has \(text.utf8.count).",
                 cure: "Shorten the description.")
         }
         guard !text.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
@@ -157,8 +159,8 @@ extension PoolAPI {
         } catch {
             throw APIRefusal(
                 .badConfiguration,
-                cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column): found \(error.found).",
-                cure: "Write \(error.expected).")
+                cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
+                cure: error.cure)
         }
     }
 }

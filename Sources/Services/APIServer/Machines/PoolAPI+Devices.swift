@@ -21,7 +21,7 @@ extension PoolAPI {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(InsertMediumRequest.self, from: body)
         guard !wanted.path.isEmpty else {
-            throw APIRefusal(.badRequest, cause: "The path is empty.", cure: "Send the path of a CD image. To eject a CD, send DELETE.")
+            throw APIRefusal(.badRequest, cause: "The path is empty.", cure: "Send the path of an ISO file. To eject a CD, send DELETE.")
         }
         return try await changeDevice(
             .insertMedium, .insertMedium(target: wanted.path, drive: request.parameter("device")), request, body: body)
@@ -111,8 +111,8 @@ extension PoolAPI {
         } catch {
             throw DeviceEditRefusal(
                 kind: .malformed,
-                cause: "The vm.cfg of the virtual machine has an error: found \(error.found).",
-                cure: "Open the vm.cfg with `ovm vm edit`. Write \(error.expected).")
+                cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
+                cure: "Open the vm.cfg with `ovm vm edit`. \(error.cure)")
         }
     }
 

@@ -8,7 +8,7 @@ extension PoolAPI {
     func explainMachine(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let memory = try Self.number(request, "memoryMiB").map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
         let virtualCPUs = try Self.number(request, "virtualCPUs")
-        if let virtualCPUs { try Self.check(virtualCPUs, "number of virtual CPUs", 1...PoolLimits.virtualCPUs) }
+        if let virtualCPUs { try Self.check(virtualCPUs, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs") }
         let without = request.query["without"].map { $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) } ?? []
         return try await answer(request) { state, _ throws(APIRefusal) in
             let machine = try state.machine(atPath: request.parameter("name"))
@@ -26,9 +26,11 @@ extension PoolAPI {
         let wanted = try RequestDocumentReading.read(ExplainRequest.self, from: try await request.body())
         let read = try MachineReading(wanted.configuration, named: wanted.name)
         let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
-        if let count = wanted.virtualCPUs { try Self.check(count, "number of virtual CPUs", 1...PoolLimits.virtualCPUs) }
+        if let count = wanted.virtualCPUs {
+            try Self.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
+        }
         for names in [wanted.preferredServers, wanted.without] {
-            try Self.check(names?.count ?? 0, "number of servers in `preferredServers` or `without`", 0...PoolLimits.servers)
+            try Self.check(names?.count ?? 0, "`preferredServers` and `without` can each list", 0...PoolLimits.servers, "servers")
         }
         let tags = try Self.selectors(wanted.tags ?? [], most: APILimits.explainedTags)
         return try await answer(request) { state, _ throws(APIRefusal) in

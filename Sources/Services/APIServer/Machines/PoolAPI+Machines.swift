@@ -66,7 +66,9 @@ extension PoolAPI {
         let wanted = try RequestDocumentReading.read(ChangeMachineRequest.self, from: body)
         let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
         let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
-        if let count = wanted.virtualCPUs { try Self.check(count, "number of virtual CPUs", 1...PoolLimits.virtualCPUs) }
+        if let count = wanted.virtualCPUs {
+            try Self.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
+        }
         let preferred = try wanted.preferredServers.map { (names) throws(APIRefusal) in try Self.preferredServers(names) }
         let configuration = try await configurationChange(wanted, request)
         let change = MachineChange(
@@ -89,7 +91,7 @@ extension PoolAPI {
     }
 
     private static func preferredServers(_ names: [String]) throws(APIRefusal) -> [MemberReference] {
-        try check(names.count, "number of preferred servers", 0...PoolLimits.servers)
+        try check(names.count, "A virtual machine can have", 0...PoolLimits.servers, "preferred servers")
         var references: [MemberReference] = []
         for name in names { references.append(try server(named: name)) }
         return references
@@ -102,7 +104,7 @@ extension PoolAPI {
     }
 
     private static func rules(_ names: [String]) throws(APIRefusal) -> [RuleReference] {
-        try check(names.count, "number of rules", 0...PoolLimits.rulesPerChange)
+        try check(names.count, "One change can affect", 0...PoolLimits.rulesPerChange, "rules")
         var references: [RuleReference] = []
         for name in names { references.append(try rule(named: name)) }
         return references
@@ -115,9 +117,19 @@ extension PoolAPI {
     }
 
     static func check(_ value: Int, _ what: String, _ range: ClosedRange<Int>) throws(APIRefusal) {
-        guard range.contains(value) else {
-            throw APIRefusal(
-                .badRequest, cause: "The \(what) cannot be \(value).", cure: "Choose \(range.lowerBound) to \(range.upperBound).")
-        }
+        guard !range.contains(value) else { return }
+        let limits = range.upperBound == .max ? "at least \(range.lowerBound)" : "from \(range.lowerBound) to \(range.upperBound)"
+        throw APIRefusal(
+            .badRequest, cause: "The \(what) must be \(limits), but the request has \(value).", cure: "Choose a value in this range.")
+    }
+
+    /// Checks a count. The arguments read as the sentence of the refusal: "A rule can list", `0...16`, "tags".
+    static func check(_ count: Int, _ opening: String, _ range: ClosedRange<Int>, _ things: String) throws(APIRefusal) {
+        guard !range.contains(count) else { return }
+        let isList = range.lowerBound == 0
+        let limits = isList ? "at most \(range.upperBound)" : "\(range.lowerBound) to \(range.upperBound)"
+        throw APIRefusal(
+            .badRequest, cause: "\(opening) \(limits) \(things), but the request has \(count).",
+            cure: isList ? "Choose fewer \(things)." : "Choose a number in this range.")
     }
 }

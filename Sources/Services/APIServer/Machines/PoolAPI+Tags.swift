@@ -32,7 +32,7 @@ extension PoolAPI {
         let value = try RequestDocumentReading.read(String.self, from: body)
         guard value.utf8.count <= APILimits.tagValueBytes else {
             throw APIRefusal(
-                .tooLarge, cause: "The tag's value is too long: \(value.utf8.count) bytes, limit \(APILimits.tagValueBytes).",
+                .tooLarge, cause: "A tag's value can have at most \(APILimits.tagValueBytes) bytes, but this one has \(value.utf8.count).",
                 cure: "Shorten the value.")
         }
         return try await write(.machine(try Self.machine(request), .putTag(key, value)), for: request, body: body) {

@@ -26,7 +26,7 @@ extension PoolView {
         return [
             """
             \(other.words) already uses the disk \(disk.path), so only one of the two machines can run at a time. Choose another disk. If \
-            the disk has a cluster file system, you can share it: set its access mode to `w!` in both vm.cfg files.
+            the disk has a cluster file system, you can share it by setting its access mode to `w!` in both vm.cfg files.
             """
         ]
     }

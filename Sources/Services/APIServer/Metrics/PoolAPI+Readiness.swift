@@ -40,17 +40,17 @@ extension PoolAPI {
                 } catch {
                     return nil
                 }
-                return "it could not catch up with the Server Pool Master within \(patience)"
+                return "it could not catch up with the Server Pool Master within \(SentenceText.span(patience))"
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }
     }
 
-    /// - Parameter cause: continues the sentence "This server is not ready: ".
+    /// - Parameter cause: becomes the sentence after "This server is not ready."
     static func notReady(_ cause: String) -> APIRefusal {
         var refusal = APIRefusal(
-            .noMaster, cause: sentence("This server is not ready: \(cause)"),
+            .noMaster, cause: "This server is not ready. \(SentenceText.of(cause))",
             cure: "Use another server. If all servers report this, check the agents: `systemctl status ovm-agent`.")
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal

@@ -89,7 +89,7 @@ extension OpenAPIDocument {
         unless `start` is true. Only administrators can use settings that give access to a server. The disks of all others must be volumes \
         that they may use, or files on released storage. Otherwise the request is refused with `administrator-needed`, and the problem \
         names the settings. Without `configuration`, the server writes the vm.cfg. The new machine can then have copies of a template's \
-        disks, new empty disks, and a CD image to install from. `task` creates these disks. With `start`, the machine starts as soon as \
+        disks, new empty disks, and an ISO file to install from. `task` creates these disks. With `start`, the machine starts as soon as \
         they are ready.
         """,
         "showMachine": """

@@ -15,7 +15,7 @@ extension OpenAPIDocument {
                 + "was off, the pool starts the machine again, unless `autostart` is false. `startOrder`: the position in the restart "
                 + "order, 0 (first) to 9 (last), default 5. `startDelaySeconds`: the delay before the next `startOrder`, default 0. "
                 + "`group` defaults to your only group. Without `configuration`, send `name`, and `memoryMiB` or `template`. `disks`: the "
-                + "first sizes are for the template's disks. `cd`: a CD image. `networks`: the bridge of each interface. `start`: the "
+                + "first sizes are for the template's disks. `cd`: an ISO file. `networks`: the bridge of each interface. `start`: the "
                 + "machine starts as soon as its disks are ready.",
             [
                 .optional("configuration", .form(.configuration)), .optional("preferredServers", preferredServers),

@@ -77,7 +77,7 @@ extension OpenAPIDocument {
                 ("server", "only those on the server with this name"),
             ], problems: [.notFound]),
         .write(
-            "POST", "/v1/vms", "createMachine", "Creates a virtual machine, from a vm.cfg or from a template or a CD image.",
+            "POST", "/v1/vms", "createMachine", "Creates a virtual machine, from a vm.cfg or from a template or an ISO file.",
             body: "CreateMachine",
             success: (201, "MachineCreated"), problems: [.notFound, .conflict, .badConfiguration, .tooLarge]),
         .read("/v1/vms/{name}", "showMachine", "Machine", "One virtual machine.", problems: [.notFound]),

@@ -40,18 +40,18 @@ enum OpenAPIProblems {
         case .outcomeUnknown: PoolAPI.outcomeUnknown("no answer came within 10 s.")
         case .upgradeRequired: WebSocketOpening.upgradeRequired(operation.path.replacing("{name}", with: "web01"))
         case .consoleUnreachable:
-            APIRefusal(.lost(cause: "Server beta, which runs the virtual machine, cannot be reached: it did not answer in time."))
+            APIRefusal(.lost(cause: "Server beta, which runs the virtual machine, cannot be reached. The server did not answer in time."))
         case .providerUnavailable:
             APIRefusal(
                 SignOnFailure.unavailable(
-                    cause: "The identity provider at login.example.org:443 cannot be used: no complete answer arrived within 4.0 seconds."))
+                    cause: "The identity provider at login.example.org:443 cannot be used. No complete answer arrived within 4 s."))
         case .elsewhere: elsewhere(operation)
         case .notReady where operation.path == "/v1/usage": PoolAPI.withoutUsage(of: "beta")
-        case .notReady: PoolAPI.withoutServer("The task waits for a server that has the role `utility` and sees repository main.")
-        case .storageUnavailable: APIRefusal(VolumeError(.full, "Repository main is full (/OVS). Delete volumes there, or add storage."))
+        case .notReady: PoolAPI.withoutServer("The task waits for a server that has the role `utility` and sees repository \"main\".")
+        case .storageUnavailable: APIRefusal(VolumeError(.full, "The storage is full. Delete unused disks or ISO files, then try again."))
         case .internalError:
             APIRefusal(
-                .internalError, cause: "Internal error: the pool did not return a task for this request.",
+                .internalError, cause: "The pool did not return a task for this request because of an internal error.",
                 cure: "Check the tasks with GET /v1/tasks.")
         // No operation documents this problem, since a documented operation uses its own method.
         case .methodNotAllowed: RouteTable.wrongMethod("TRACE", operation.path, allowed: [operation.method])
@@ -138,9 +138,8 @@ enum OpenAPIProblems {
         "changeMachine": PoolRefusal(
             .noServerFits,
             """
-            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory (limit: 8192 MiB) and 2 \
-            virtual CPUs (limit: 16). Choose less memory or fewer CPUs, or stop another \
-            virtual machine on that server.
+            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory and 2 virtual CPUs, but the limits \
+            are 8192 MiB and 16 virtual CPUs. Choose less memory or fewer CPUs, or stop another virtual machine on that server.
             """),
         "attachDisk": unseen("Disk xvdb", "has no storage that contains /dev/vg/data"),
         "insertMedium": unseen("Drive hdc", "has no storage that contains /iso/debian.iso"),
@@ -151,8 +150,8 @@ enum OpenAPIProblems {
         PoolRefusal(
             .noServerFits,
             """
-            \(subject) cannot be used by virtual machine web01: server beta \(reason). \
-            Choose another device, or stop the virtual machine and start it on another server.
+            \(subject) cannot be used by virtual machine web01, because server beta \(reason). Choose another device, or stop the virtual \
+            machine and start it on another server.
             """)
     }
 
@@ -199,10 +198,10 @@ enum OpenAPIProblems {
         "attachDisk": whileStarting("reconfigured"), "detachDisk": whileStarting("reconfigured"),
         "insertMedium": whileStarting("reconfigured"), "ejectMedium": whileStarting("reconfigured"),
         "attachInterface": whileStarting("reconfigured"), "detachInterface": whileStarting("reconfigured"),
-        "cancelTask": PoolRefusal(.taskNotCancellable, "Task 12 has already ended (cancelled). Nothing was changed."),
+        "cancelTask": PoolRefusal(.taskNotCancellable, "Task 12 has already ended with the status cancelled. Nothing was changed."),
         "createRule": PoolRefusal(
             .ruleNameTaken,
-            "There is already a rule named spread-web. Choose another name, or look at that rule: `ovm rule show spread-web`."),
+            "There is already a rule named \"spread-web\". Choose another name, or look at that rule: `ovm rule show spread-web`."),
         "createAccount": PoolRefusal(
             .accountNameTaken,
             "There is already an account named anna. Choose another name, or revoke that account first: `ovm account revoke anna`."),
@@ -214,13 +213,13 @@ enum OpenAPIProblems {
         "createGroup": groupNameTaken, "changeGroup": groupNameTaken,
         "deleteGroup": PoolRefusal(
             .groupInUse,
-            "Group shop still has members: anna. Remove them first: `ovm account set anna --remove-group shop`."),
+            "Group \"shop\" still has members: anna. Remove them first: `ovm account set anna --remove-group shop`."),
         "assignMachine": PoolRefusal(
             .quotaExceeded,
             """
-            Group shop has a quota of 1024 MiB of memory. Its running virtual machines use 512 MiB, and virtual machine web01 needs \
-            1024 MiB. Stop another virtual machine of the group, or ask an administrator for a larger quota: \
-            `ovm group set shop --memory 1536M`.
+            Group "shop" has a quota of 1024 MiB of memory. Its running virtual machines use 512 MiB, and virtual machine web01 needs 1024 \
+            MiB. Stop another virtual machine of the group, or ask an administrator for a larger quota: `ovm group set shop --memory \
+            1536M`.
             """),
         "removeServer": PoolRefusal(
             .serverInUse,
@@ -249,15 +248,15 @@ enum OpenAPIProblems {
         not expire: `ovm account create NAME --role administrator`.
         """)
     private static let groupNameTaken = PoolRefusal(
-        .groupNameTaken, "There is already a group named shop. Choose another name, or look at that group: `ovm group show shop`.")
+        .groupNameTaken, "There is already a group named \"shop\". Choose another name, or look at that group: `ovm group show shop`.")
 
     /// By operation.
     private static let absences: [String: PoolRefusal] = [
         "createRule": PoolRefusal(
             .machineNotFound, "There is no virtual machine web09. Create it first, or select machines by a tag."),
-        "revokeToken": PoolRefusal(.tokenNotFound, "There is no join token 12. List the tokens to see their numbers."),
+        "revokeToken": PoolRefusal(.tokenNotFound, "There is no join token with the ID 12. `ovm pool token ls` lists the join tokens."),
         "cancelTask": PoolRefusal(
-            .taskNotFound, "There is no task 12. List the tasks; only the newest \(PoolLimits.tasks) are kept."),
+            .taskNotFound, "There is no task 12. The pool keeps only the newest \(PoolLimits.tasks) tasks, and `ovm task ls` lists them."),
         "join": PoolRefusal(
             .tokenNotFound, "The pool does not know this join token. Create a new one with `ovm pool token create`."),
     ]
@@ -266,7 +265,7 @@ enum OpenAPIProblems {
         PoolRefusal(
             .machineStateForbids,
             """
-            Virtual machine web01 cannot be \(participle): it is Initializing on server beta. \
+            Virtual machine web01 cannot be \(participle), because it is Initializing on server beta. \
             Wait until the current operation is done: `ovm task watch 12`.
             """)
     }
@@ -275,12 +274,12 @@ enum OpenAPIProblems {
         PoolRefusal(
             .machineStateForbids,
             """
-            Virtual machine web01 cannot be \(participle): it is PoweredOff. \
+            Virtual machine web01 cannot be \(participle), because it is PoweredOff. \
             The machine can be started: `ovm vm start web01`.
             """)
     }
 
     private static let offAlready = PoolRefusal(
         .machineStateForbids,
-        "Virtual machine web01 cannot be stopped: it is PoweredOff. To see the allowed operations, run `ovm vm show web01`.")
+        "Virtual machine web01 cannot be stopped, because it is PoweredOff. To see the allowed operations, run `ovm vm show web01`.")
 }

@@ -59,7 +59,7 @@ extension OpenAPIDocument {
     private static let volumeObjects = [
         OpenAPIObject(
             "Volume",
-            "A disk, a CD image or another file. `path`: as in a vm.cfg. `uploadTo`: the address for the bytes of an expected upload. "
+            "A disk, an ISO file or another file. `path`: as in a vm.cfg. `uploadTo`: the address for the bytes of an expected upload. "
                 + "`approved`: whether all accounts may use it.",
             [
                 Property("name", .form(.volumeName)), Property("id", .integer), Property("kind", .form(.volumeKind)),

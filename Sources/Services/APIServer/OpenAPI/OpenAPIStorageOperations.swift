@@ -34,7 +34,7 @@ extension OpenAPIDocument {
 
     private static let volumeOperations: [OpenAPIOperation] = [
         .list(
-            "/v1/volumes", "listVolumes", "VolumeList", "The disks, CD images and packages.",
+            "/v1/volumes", "listVolumes", "VolumeList", "The disks, ISO files and packages.",
             query: [
                 ("kind", "only those of this kind"), ("repository", "only those in this repository"),
                 ("vm", "only those of this virtual machine"),
@@ -107,7 +107,7 @@ extension OpenAPIDocument {
         pool never deletes them. A server that does not see the repository answers 307 with the address of a server that does.
         """,
         "adoptRepository": """
-        For administrators. `running_pool` and `publish_pool` become virtual machines, `seed_pool` templates, `iso_pool` CD images, and \
+        For administrators. `running_pool` and `publish_pool` become virtual machines, `seed_pool` templates, `iso_pool` ISO files, and \
         `sharedDisk` disks. The files stay where they are, and UUIDs and MAC addresses stay the same. One request takes a few seconds and \
         may not adopt all objects: repeat it until `remaining` is 0. Nothing is adopted twice. A server that does not see the repository \
         answers 307 with the address of a server that does.
@@ -120,7 +120,7 @@ extension OpenAPIDocument {
         """,
         "showVolume": "Includes the virtual machines that use the volume.",
         "changeVolume": """
-        A disk can grow while its virtual machine runs, and never shrinks. Only managers approve CD images and packages. If you send both \
+        A disk can grow while its virtual machine runs, and never shrinks. Only managers approve ISO files and packages. If you send both \
         values, the approval changes first, and stays even if the new size is refused.
         """,
         "deleteVolume": "Refused while a virtual machine or a template uses the volume. The files stay in the repository's bin for a day.",

@@ -6,22 +6,25 @@ extension OpenAPIProblems {
         "createRepository": repositoryNameTaken, "changeRepository": repositoryNameTaken,
         "removeRepository": PoolRefusal(
             .repositoryInUse,
-            "Repository main is in use: virtual machine web01 has a disk there. Delete the virtual machine, or detach the disk."),
+            """
+            Repository "main" cannot be removed, because virtual machine web01 has a disk in it. Delete the virtual machine, or detach the \
+            disk.
+            """),
         "createVolume": PoolRefusal(
-            .volumeNameTaken, "There is already a volume named data01. Choose another name, or look at that volume: `ovm disk show data01`."
+            .volumeNameTaken, "There is already a disk named \"data01\". Choose another name, or look at that disk: `ovm disk show data01`."
         ),
         "changeVolume": busyVolume, "changeTemplate": busyVolume,
         "deleteVolume": PoolRefusal(
             .volumeInUse,
             """
-            Volume web01-disk1 cannot be deleted: virtual machine web01 uses it. Detach the disk: `ovm vm disk detach web01 DEVICE`. \
-            `ovm vm show web01` lists the devices.
+            Disk "web01-disk1" cannot be deleted, because virtual machine web01 uses it. Detach the disk: `ovm vm disk detach web01 \
+            DEVICE`. `ovm vm show web01` lists the devices.
             """),
         "createTemplate": PoolRefusal(
             .templateNameTaken,
-            "There is already a template named debian12. Choose another name, or look at that template: `ovm template show debian12`."),
+            "There is already a template named \"debian12\". Choose another name, or look at that template: `ovm template show debian12`."),
         "deleteTemplate": PoolRefusal(
-            .volumeInUse, "Task 12 is copying volume debian12-template1. Wait until the task ends: `ovm task watch 12`."),
+            .volumeInUse, "Task 12 is copying template disk \"debian12-template1\". Wait until the task ends: `ovm task watch 12`."),
         "cloneMachine": PoolRefusal(
             .machineNameTaken,
             "There is already a virtual machine named web02. Choose another name, or look at that machine: `ovm vm show web02`."),
@@ -29,7 +32,7 @@ extension OpenAPIProblems {
 
     private static let repositoryNameTaken = PoolRefusal(
         .repositoryNameTaken,
-        "There is already a repository named main. Choose another name, or look at that repository: `ovm storage show main`.")
+        "There is already a repository named \"main\". Choose another name, or look at that repository: `ovm storage show main`.")
     private static let busyVolume = PoolRefusal(
-        .volumeStateForbids, "Task 12 is working on volume web01-disk1. Wait until the task ends: `ovm task watch 12`.")
+        .volumeStateForbids, "Task 12 is working on disk \"web01-disk1\". Wait until the task ends: `ovm task watch 12`.")
 }

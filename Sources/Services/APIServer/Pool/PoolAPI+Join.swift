@@ -28,7 +28,7 @@ extension PoolAPI {
         let written = try await write(.join(joiner.command), principal: .joiner(joiner.command.token), for: request, body: body)
         guard case .server(let server) = written.result else {
             throw APIRefusal(
-                .internalError, cause: "Internal error: the pool did not assign a number to the joining server.",
+                .internalError, cause: "The pool did not assign a number to the joining server because of an internal error.",
                 cure: "Run `ovm pool join` again.")
         }
         return try await welcome(server, joiner)
@@ -90,15 +90,15 @@ extension PoolAPI {
         // This check comes last, so that a mistyped token gets the error about the wrong secret.
         guard joiner.isBoundToSecret else {
             throw APIRefusal(
-                .tokenRefused, cause: "The join request failed its integrity check. Someone may have changed it on the network.",
+                .tokenRefused, cause: "The join request failed its integrity check. Someone may have changed the request on the network.",
                 cure: "Run `ovm pool join` again. If the error repeats, check the network and create a new join token.")
         }
     }
 
     static func unknownToken(_ token: TokenID) -> APIRefusal {
         APIRefusal(
-            .tokenRefused, cause: "The pool does not know join token \(token): it was revoked or never created.",
-            cure: "Create a new one with `ovm pool token create`.")
+            .tokenRefused, cause: "The pool does not know join token \(token). The token was revoked or never created.",
+            cure: "Create a new token with `ovm pool token create`.")
     }
 
     private func checkClock(_ time: APITime) throws(APIRefusal) {
@@ -112,9 +112,11 @@ extension PoolAPI {
     /// - Parameter difference: how far the joining server's clock is ahead, in milliseconds; negative if it is behind.
     static func wrongClock(_ difference: Int64) -> APIRefusal {
         let direction = difference > 0 ? "ahead of" : "behind"
+        // Rounded up, so that the difference never reads as equal to the limit.
+        let seconds = (difference.magnitude + 999) / 1_000
         return APIRefusal(
             .clockDifference,
-            cause: "The joining server's clock is \(abs(difference)) ms \(direction) the pool's clock. The limit is \(clockLimit) ms.",
+            cause: "The joining server's clock is \(seconds) s \(direction) the pool's clock. The limit is \(clockLimit / 1_000) s.",
             cure: "Synchronize the clock, for example with chronyd, then join again.")
     }
 
@@ -141,7 +143,7 @@ extension APIRefusal {
     ///   - name: the name of the pool that received the request. Its identifier is `pool`.
     static func wrongPool(_ wanted: UniqueIdentifier, asked name: String, _ pool: UniqueIdentifier) -> APIRefusal {
         APIRefusal(
-            .wrongPool, cause: "The join token is for pool \(wanted), but this is pool \(name) (\(pool)).",
+            .wrongPool, cause: "The join token is not for pool \"\(name)\" (\(pool)), but for another pool (\(wanted)).",
             cure: "Create a token on a server of the right pool: `ovm pool token create`.")
     }
 }

@@ -35,7 +35,7 @@ extension PoolAPI {
         let written = try await write(.createToken(token), for: request, body: body)
         guard case .token(let id) = written.result else {
             throw APIRefusal(
-                .internalError, cause: "Internal error: the pool did not return the new join token.",
+                .internalError, cause: "The pool did not return the new join token because of an internal error.",
                 cure: "Check the tokens with GET /v1/tokens, then try again.")
         }
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in
@@ -93,7 +93,7 @@ extension PoolAPI {
         guard !isOverflown, bounds.contains(milliseconds) else {
             throw APIRefusal(
                 .badRequest, cause: "A join token cannot have a lifetime of \(seconds) seconds.",
-                cure: "Choose \(bounds.lowerBound / 1_000) to \(bounds.upperBound / 1_000) seconds.")
+                cure: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
         }
         return milliseconds
     }
@@ -116,8 +116,8 @@ extension TokenCreatedDocument {
         }
         guard let text else {
             throw APIRefusal(
-                .internalError, cause: "Cannot create a join token: no server of the pool has a valid API address.",
-                cure: "Set `queryAddress` in a server's agent.json to HOST:PORT, then create another token.")
+                .internalError, cause: "The pool cannot create a join token, because no server has a valid API address.",
+                cure: "Set `queryAddress` in a server's agent.json to HOST:PORT, then try again.")
         }
         self.init(id: id.number, token: text.text, roles: stored.token.roles.words, expiresAt: APITime(stored.expiresAt))
     }

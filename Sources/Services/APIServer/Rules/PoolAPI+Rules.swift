@@ -73,7 +73,7 @@ extension PoolAPI {
 
     private static func machines(_ texts: [String]) throws(APIRefusal) -> [VirtualMachineName] {
         // The length is checked first, so that a client cannot make this server read a long list. The pool counts again without duplicates.
-        try check(texts.count, "number of virtual machines", 0...PoolLimits.machinesPerRule)
+        try check(texts.count, "A rule can list", 0...PoolLimits.machinesPerRule, "virtual machines")
         var machines: [VirtualMachineName] = []
         for text in texts {
             guard let machine = VirtualMachineName(text) else { throw .badValue("name", text, expected: "a virtual machine's name") }
@@ -84,7 +84,7 @@ extension PoolAPI {
 
     /// Reads tag selectors: `KEY` or `KEY=VALUE`.
     static func selectors(_ texts: [String], most: Int) throws(APIRefusal) -> [TagSelector] {
-        try check(texts.count, "number of tags", 0...most)
+        try check(texts.count, "A rule can list", 0...most, "tags")
         var selectors: [TagSelector] = []
         for text in texts {
             guard let selector = TagSelector(text) else { throw .badValue("tag", text, expected: "KEY or KEY=VALUE") }

@@ -36,6 +36,7 @@ extension PoolView {
         if let rule = ruleIfAny(atPath: text) { return rule }
         throw .notFound(
             "rule", text, among: rules.map(\.definition.name.text),
-            remedy: machine.map { "To create the rule: `ovm rule add \(text) --anti-affinity --vm \($0),OTHER`." }, list: "GET /v1/rules")
+            remedy: machine.map { "To create the rule, run `ovm rule add \(text) --anti-affinity --vm \($0),OTHER`." },
+            list: "GET /v1/rules")
     }
 }

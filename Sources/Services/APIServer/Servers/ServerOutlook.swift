@@ -28,9 +28,9 @@ struct ServerOutlook: Sendable {
         guard decision.chosen == nil else { return nil }
         let reasons = decision.verdicts.filter { $0.server != server.id }.compactMap { verdict -> String? in
             guard case .refused(let refusal) = verdict.finding else { return nil }
-            return "\(verdict.name) \(refusal.message)"
+            return "Server \(verdict.name) \(refusal.message)."
         }
         guard !reasons.isEmpty else { return "There is no other server." }
-        return reasons.prefix(3).joined(separator: "; ") + (reasons.count > 3 ? "; and \(reasons.count - 3) more." : ".")
+        return reasons.prefix(3).joined(separator: " ") + (reasons.count > 3 ? " The other servers cannot run the machine either." : "")
     }
 }

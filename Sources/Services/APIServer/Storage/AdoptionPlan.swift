@@ -52,7 +52,7 @@ struct AdoptionPlan: Sendable {
         }
         explain(found.problems)
         let advice = """
-            cannot be adopted: it is a link, a device, or a file with an invalid name. If the name is invalid, rename the file. If it is a \
+            cannot be adopted. It is a link, a device, or a file with an invalid name. If the name is invalid, rename the file. If it is a \
             link, adopt the repository that contains the link's target.
             """
         for path in survey.unusable where OracleRepository.contains(path) { leaveOut(path, "\(path) \(advice)") }

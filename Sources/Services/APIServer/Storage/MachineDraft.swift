@@ -78,7 +78,7 @@ struct MachineDraft: Sendable {
             throw APIRefusal(
                 .conflict,
                 cause: "The disk \(shared.virtualDevice) is shared with other virtual machines, so it cannot be part of a template.",
-                cure: "Detach the disk first: `ovm vm disk detach`.")
+                cure: "Detach the disk first with `ovm vm disk detach`.")
         }
         for index in settings.disks.indices where settings.disks[index].isCDROM { settings.disks[index].target = "" }
     }
@@ -92,14 +92,14 @@ struct MachineDraft: Sendable {
             switch disk {
             case .new(let size): try attach(try add(.disk, .empty(size), in: try place(for: sum)))
             case .existing(let name):
-                let volume = try state.volume(atPath: name)
-                guard volume.kind == .disk else { throw Self.wrongKind(volume, expected: "disk", list: "ovm disk ls") }
+                let volume = try state.volume(atPath: name, noun: "disk")
+                guard volume.kind == .disk else { throw Self.wrongKind(volume, expected: "a disk", list: "ovm disk ls") }
                 try attach(state.path(of: volume))
             }
         }
     }
 
-    /// Adds the settings for the first boot as a small CD image. Guests find it by its label, so its device does not matter.
+    /// Adds the settings for the first boot as a small ISO file. Guests find it by its label, so its device does not matter.
     mutating func addFirstBoot(_ boot: FirstBoot) throws(APIRefusal) {
         var disk = DiskConfiguration()
         disk.virtualDevice = "xvdp"
@@ -108,10 +108,10 @@ struct MachineDraft: Sendable {
         settings.disks.append(disk)
     }
 
-    /// Inserts a CD image into an empty drive, or into a new one.
+    /// Inserts an ISO file into an empty drive, or into a new one.
     mutating func insert(cd name: String) throws(APIRefusal) {
-        let volume = try state.volume(atPath: name, list: "GET /v1/volumes?kind=iso")
-        guard volume.kind == .iso else { throw Self.wrongKind(volume, expected: "CD image", list: "ovm iso ls") }
+        let volume = try state.volume(atPath: name, noun: "ISO file", list: "GET /v1/volumes?kind=iso")
+        guard volume.kind == .iso else { throw Self.wrongKind(volume, expected: "an ISO file", list: "ovm iso ls") }
         if let drive = settings.disks.firstIndex(where: { $0.isCDROM && $0.target.isEmpty }) {
             settings.disks[drive].target = state.path(of: volume)
             return
@@ -144,8 +144,8 @@ struct MachineDraft: Sendable {
 
     private static func wrongKind(_ volume: Volume, expected: String, list: String) -> APIRefusal {
         APIRefusal(
-            .badRequest, cause: "Volume \(volume.name) is not a \(expected). It is a volume of type `\(volume.kind.rawValue)`.",
-            cure: "Choose a \(expected) from `\(list)`.")
+            .badRequest, cause: "The \(volume.nounAndName) cannot be used as \(expected).",
+            cure: "Choose \(expected) from `\(list)`.")
     }
 
     // MARK: New volumes
@@ -197,7 +197,7 @@ private struct VolumeNames: Sendable {
         }
         throw APIRefusal(
             .conflict,
-            cause: "The pool found no free name for the new volume. It tried \(beginning)-\(word)1, \(beginning)-\(word)2 and so on.",
+            cause: "The pool found no free name for the new disk. It tried \"\(beginning)-\(word)1\" and the following numbers.",
             cure: "List the disks with `ovm disk ls`, and delete those that you no longer need.")
     }
 }

@@ -84,7 +84,9 @@ private struct DraftValues: Sendable {
         let name = try MachineReading.name(given)
         self.name = name
         memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try PoolAPI.memory(count, "memory in MiB") }
-        if let count = wanted.virtualCPUs { try PoolAPI.check(count, "number of virtual CPUs", 1...PoolLimits.virtualCPUs) }
+        if let count = wanted.virtualCPUs {
+            try PoolAPI.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
+        }
         virtualCPUs = wanted.virtualCPUs
         template = wanted.template
         guard memory != nil || template != nil else {
@@ -92,8 +94,9 @@ private struct DraftValues: Sendable {
         }
         repository = try wanted.repository.map { (name) throws(APIRefusal) in try PoolAPI.repository(named: name) }
         group = try wanted.group.map { (name) throws(APIRefusal) in try PoolAPI.group(named: name) }
-        try PoolAPI.check(wanted.disks?.count ?? 0, "number of disks", 0...APILimits.draftDisks)
-        try PoolAPI.check(wanted.networks?.count ?? 0, "number of interfaces", 0...APILimits.draftInterfaces)
+        try PoolAPI.check(wanted.disks?.count ?? 0, "A new virtual machine can have", 0...APILimits.draftDisks, "disks")
+        try PoolAPI.check(
+            wanted.networks?.count ?? 0, "A new virtual machine can have", 0...APILimits.draftInterfaces, "network interfaces")
         var disks: [NewDisk] = []
         for disk in wanted.disks ?? [] { disks.append(try NewDisk(disk)) }
         self.disks = disks

@@ -105,12 +105,12 @@ extension PoolAPI {
         let query = request.query.sorted { $0.key < $1.key }.map { "\($0.key)=\(PercentText.encode($0.value))" }
         throw .elsewhere(
             server, request.path + (query.isEmpty ? "" : "?" + query.joined(separator: "&")),
-            "This server cannot access repository \(repository.name).")
+            "This server cannot access repository \"\(repository.name)\".")
     }
 
     static func withoutSight(of repository: Repository) -> APIRefusal {
         var refusal = APIRefusal(
-            .notReady, cause: "No server can access repository \(repository.name) at the moment.",
+            .notReady, cause: "No server can access repository \"\(repository.name)\" at the moment.",
             cure: "Check that the storage is online and mounted on at least one server.")
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
         return refusal

@@ -58,7 +58,7 @@ extension PoolAPI {
         case (nil, let package?):
             let type = try Self.domainType(wanted.domainType)
             return try await look(request, .linearizable) { state, _ throws(APIRefusal) in
-                let package = try state.volume(atPath: package)
+                let package = try state.volume(atPath: package, noun: "uploaded file")
                 let settings = DomainSettings.packaged(package.contents?.machine, named: name.text, type, bridge: state.commonBridge)
                 var draft = MachineDraft(settings, volumesNamed: name.text, in: repository, for: group, state)
                 try draft.importDisks(of: package)

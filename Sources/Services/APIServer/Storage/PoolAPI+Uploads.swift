@@ -85,7 +85,7 @@ extension PoolAPI {
             let (job, volume, length) = try state.upload(atPath: id)
             guard request.usable.sees(owner: volume.owner, group: volume.group) else {
                 throw APIRefusal(
-                    .forbidden, cause: "This account is not allowed to change volume \(volume.name).", cure: Self.cureOfForbidden)
+                    .forbidden, cause: "This account is not allowed to change the \(volume.nounAndName).", cure: Self.cureOfForbidden)
             }
             guard let server = job.server else { throw Self.withoutServer(state.task(job.id)?.cause ?? "") }
             guard server == context.answeredBy else {
@@ -129,12 +129,12 @@ extension PoolAPI {
     static func tooLong(_ length: Int64) -> APIRefusal {
         APIRefusal(
             .tooLarge, cause: "The file is larger than the \(length) bytes that were declared when the upload began.",
-            cure: "Delete the unfinished volume, then upload the file again.")
+            cure: "Cancel the upload's task, then upload the file again.")
     }
 
     static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "The upload has already ended (task \(task), status: \(state.rawValue)).",
+            .gone, cause: "The upload (task \(task)) has already ended with the status \(state.rawValue).",
             cure: cause.isEmpty ? "Check the volume with GET /v1/volumes." : cause)
     }
 

@@ -26,8 +26,8 @@ extension PoolAPI {
                 let noun = volumes[index].kind == VolumeKind.iso.rawValue ? "iso" : "disk"
                 volumes[index].status = VolumeStatusWord.missing.rawValue
                 volumes[index].cause = """
-                    The file \(volumes[index].path) does not exist. Restore it from a backup, or delete the volume: \
-                    `ovm \(noun) rm \(volumes[index].name)`.
+                    The file \(volumes[index].path) does not exist. Restore it from a backup, or delete the \
+                    \(noun == "iso" ? "ISO file" : "disk") from the pool: `ovm \(noun) rm \(volumes[index].name)`.
                     """
             }
         }

@@ -92,7 +92,7 @@ extension PoolAPI {
 extension APIRefusal {
     /// The refusal for a value that would be ignored.
     static func stray(_ name: String, with others: String) -> APIRefusal {
-        APIRefusal(.badRequest, cause: "`\(name)` has no effect in this request.", cure: "Omit it. It works only with \(others).")
+        APIRefusal(.badRequest, cause: "`\(name)` has no effect in this request.", cure: "Omit `\(name)`, or use it with \(others).")
     }
 }
 
@@ -135,7 +135,7 @@ struct VolumeReading: Hashable, Sendable {
             wanted.importFrom.map { .imported(from: $0, member: wanted.member) },
         ]
         // A checksum that nobody checks would be worse than none.
-        if wanted.sha256 != nil, wanted.url == nil { throw .stray("sha256", with: "`url`, or as a key inside `upload`") }
+        if wanted.sha256 != nil, wanted.url == nil { throw .stray("sha256", with: "`url` or inside `upload`") }
         if wanted.member != nil, wanted.importFrom == nil { throw .stray("member", with: "`importFrom`") }
         let given = origins.compactMap { $0 }
         guard given.count == 1, let origin = given.first else {
@@ -175,7 +175,7 @@ struct VolumeReading: Hashable, Sendable {
             let original = try state.volume(atPath: name)
             (origin, home) = (.copy(of: .numbered(original.id), size: wanted), original.repository)
         case .imported(let name, let member):
-            let package = try state.volume(atPath: name)
+            let package = try state.volume(atPath: name, noun: "uploaded file")
             let image = try Self.member(member, of: package)
             (origin, size) = (.imported(from: .numbered(package.id), member: image.name), image.size)
         }
@@ -192,14 +192,14 @@ struct VolumeReading: Hashable, Sendable {
         guard !members.isEmpty else { throw withoutImages(package) }
         let names = members.prefix(8).map { APIRefusal.shown($0.name) }.joined(separator: ", ")
         throw APIRefusal(
-            .badRequest, cause: "The request must specify which disk image to import from volume \(package.name).",
-            cure: "Set `member` to one of: \(names).")
+            .badRequest, cause: "The request must specify which disk image to import from \"\(package.name)\".",
+            cure: "Set `member` to one of these: \(names).")
     }
 
     static func withoutImages(_ volume: Volume) -> APIRefusal {
         APIRefusal(
             .conflict,
-            cause: "Volume \(volume.name) \(volume.state.job == nil ? "has no disk image that can be imported" : "is not ready").",
-            cure: volume.state.job == nil ? "Upload a disk image or an OVA file." : "Wait until the volume is ready, then try again.")
+            cause: "The \(volume.nounAndName) \(volume.state.job == nil ? "has no disk image that can be imported" : "is not ready").",
+            cure: volume.state.job == nil ? "Upload a disk image or an OVA file." : "Wait until it is ready, then try again.")
     }
 }

@@ -103,10 +103,12 @@ extension PoolView {
 
     /// Finds the volume that a path or a document names.
     ///
-    /// - Parameter list: the request that lists the possible volumes.
-    func volume(atPath text: String, list: String = "GET /v1/volumes") throws(APIRefusal) -> Volume {
+    /// - Parameters:
+    ///   - noun: the kind of volume that the request expects.
+    ///   - list: the request that lists the possible volumes.
+    func volume(atPath text: String, noun: String = "volume", list: String = "GET /v1/volumes") throws(APIRefusal) -> Volume {
         guard let volume = VolumeName(text).flatMap({ volume(named: $0) }) else {
-            throw .notFound("volume", text, among: volumes.map(\.name.text), list: list)
+            throw .notFound(noun, text, among: volumes.map(\.name.text), list: list)
         }
         return volume
     }
@@ -117,5 +119,19 @@ extension PoolView {
             throw .notFound("template", text, among: templates.map(\.name.text), list: "GET /v1/templates")
         }
         return template
+    }
+}
+
+extension Volume {
+    /// The volume in a message, with the word that operators use for its kind: `disk "data"`.
+    var nounAndName: String {
+        let word =
+            switch kind {
+            case .disk: "disk"
+            case .templateDisk: "template disk"
+            case .iso: "ISO file"
+            case .package: "uploaded file"
+            }
+        return "\(word) \"\(name)\""
     }
 }

@@ -108,7 +108,7 @@ package final class DemoPool {
             }
             try await Task.sleep(for: .milliseconds(20))
         }
-        throw DemoError("Waited \(Self.patience) for \(what). \(last.isEmpty ? "Look at the agents' logs in \(settings.folder)." : last)")
+        throw DemoError("The demo waited too long for \(what). \(last.isEmpty ? "Look at the agents' logs in \(settings.folder)." : last)")
     }
 
     func makeClient() throws {

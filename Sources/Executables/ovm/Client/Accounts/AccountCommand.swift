@@ -198,7 +198,7 @@ struct TokenTarget: ParsableArguments {
         let account = try await use(token)
         try console.show(AccountTokenDocument(account: account, token: token)) { token.text + "\n" }
         if Console.isErrorTerminal, console.answers.isForPeople {
-            Console.note("This is the token of account \(account.name) (\(account.role)). Save it now: it is not shown again.\n")
+            Console.note("This is the token of account \(account.name) (\(account.role)). Save it now. It is not shown again.\n")
         }
     }
 }

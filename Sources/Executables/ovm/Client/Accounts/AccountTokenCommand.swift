@@ -56,7 +56,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
                 let added = try await client.addToken(to: name, request)
                 try console.show(NewTokenDocument(added, token)) { token.text + "\n" }
                 if Console.isErrorTerminal, console.answers.isForPeople {
-                    Console.note("This is a new token (number \(added.number)) for account \(name). Save it now: it is not shown again.\n")
+                    Console.note("This is a new token (number \(added.number)) for account \(name). Save it now. It is not shown again.\n")
                 }
             }
         }

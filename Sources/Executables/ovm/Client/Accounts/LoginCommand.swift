@@ -66,7 +66,7 @@ struct LoginCommand: AsyncParsableCommand {
 
     private func readPassword() throws -> (name: String, password: String) {
         guard let name = name ?? Console.answer(to: "Name: "), !name.isEmpty else {
-            throw ValidationError("No account name was entered. Add it with --name.")
+            throw ValidationError("The account name is missing. Add it with --name.")
         }
         return (name, try PasswordPrompt.read("Password: "))
     }
@@ -92,7 +92,7 @@ struct LoginCommand: AsyncParsableCommand {
             }
         } else {
             Console.note("The server \(address) has the key\n  \(key)\n")
-            Console.note("Check this key: ask your administrator for the server's key, or run `ovm server show NAME` on the server.\n")
+            Console.note("Compare this key with the one from your administrator, or from `ovm server show NAME` on the server.\n")
             guard Console.answer(to: "If both keys are the same, type yes: ") == "yes" else {
                 Console.complain("The key was not confirmed, so nothing was sent. Check the key, then confirm it with --server-key KEY.")
                 throw ExitCode(1)

@@ -47,7 +47,7 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
-                    Console.note("This list may be incomplete: old events about tags (up to index \(index)) are no longer stored.\n")
+                    Console.note("This list may be incomplete. The pool no longer stores events about tags up to index \(index).\n")
                 }
             }
         }

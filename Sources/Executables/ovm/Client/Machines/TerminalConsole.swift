@@ -24,7 +24,7 @@ final class TerminalConsole: ConsoleStream {
         var settings = termios()
         if isInteractive {
             guard tcgetattr(STDIN_FILENO, &settings) == 0 else {
-                Console.complain("Cannot read the terminal's settings: \(String(cString: strerror(errno))). Use another terminal.")
+                Console.complain("The terminal's settings cannot be read: \(String(cString: strerror(errno))). Use another terminal.")
                 throw ExitCode(1)
             }
         }
@@ -37,7 +37,7 @@ final class TerminalConsole: ConsoleStream {
         if var raw = saved {
             cfmakeraw(&raw)
             guard tcsetattr(STDIN_FILENO, TCSADRAIN, &raw) == 0 else {
-                Console.complain("Cannot switch the terminal to raw mode: \(String(cString: strerror(errno))). Use another terminal.")
+                Console.complain("The terminal cannot be switched to raw mode: \(String(cString: strerror(errno))). Use another terminal.")
                 throw ExitCode(1)
             }
         }
@@ -83,7 +83,7 @@ final class TerminalConsole: ConsoleStream {
             output.async { continuation.resume(returning: Self.writeAll(bytes)) }
         }
         guard isWritten else {
-            throw .lost(cause: "Cannot write the console's output to standard output. Check the program or file that receives it.")
+            throw .lost(cause: "The console cannot write to standard output. Check the program or file that receives the output.")
         }
     }
 

@@ -67,11 +67,11 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         let hasChanges =
             isSized || preferred != nil || addRule != nil || removeRule != nil || !start.isEmpty || !configured.isEmpty
         if owner != nil || group != nil {
-            guard !hasChanges else { throw ValidationError("--owner and --group cannot be combined with other changes.") }
+            guard !hasChanges else { throw ValidationError("--owner and --group cannot be combined with other changes. Use two commands.") }
             return
         }
         guard hasChanges else {
-            throw ValidationError("Nothing to change. Add an option such as --memory 4G; `ovm vm set --help` lists them.")
+            throw ValidationError("Nothing to change. Add an option such as --memory 4G. `ovm vm set --help` lists the options.")
         }
     }
 
@@ -142,7 +142,7 @@ struct VirtualMachineRenameCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let renamed = try await client.changeMachine(machine, ChangeMachineRequest(name: name)).machine
-            try console.confirm(renamed, "Virtual machine \(machine) is now \(renamed.name).")
+            try console.confirm(renamed, "Virtual machine \(machine) is now called \(renamed.name).")
         }
     }
 }

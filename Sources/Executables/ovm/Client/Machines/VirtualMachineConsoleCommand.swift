@@ -118,7 +118,7 @@ struct VirtualMachineDisplayCommand: AsyncParsableCommand {
                             Console.complain($0)
                         }
                     } catch let error as IOError {
-                        Console.complain("Cannot listen on port \(port): \(error). Choose another --port, or omit the option.")
+                        Console.complain("Port \(port) cannot be opened: \(error). Choose another --port, or omit the option.")
                         throw ExitCode(1)
                     }
                 }

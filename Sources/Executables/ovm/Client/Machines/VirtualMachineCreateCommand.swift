@@ -113,7 +113,7 @@ struct MachinePartsArguments: ParsableArguments {
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []
-    @Option(help: ArgumentHelp("The CD image to insert.", valueName: "name"), completion: .isoNames)
+    @Option(help: ArgumentHelp("The ISO file to insert.", valueName: "name"), completion: .isoNames)
     var cd: String?
     @Option(
         help: ArgumentHelp(

@@ -115,7 +115,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
         @OptionGroup var drive: DriveOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
-            help: ArgumentHelp("The name of a CD image, or the path of a file or device on the server.", valueName: "image"),
+            help: ArgumentHelp("The name of an ISO file, or the path of a file or device on the server.", valueName: "image"),
             completion: .isoNames)
         var image: String
 

@@ -32,7 +32,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
     func run() async throws {
         if check { return try await showCheck() }
-        try await MachineOperationRun(options.client, reason, wait, selection, word: "migrates").run { client, name throws(ClientError) in
+        try await MachineOperationRun(options.client, reason, wait, selection, word: "migrating").run { client, name throws(ClientError) in
             if let warning = ExplanationText.warning(of: try await client.checkMigration(of: name, to: to)) { Console.complain(warning) }
             return try await client.migrateMachine(name, to: to, bandwidthMiB: bandwidth)
         }
@@ -42,7 +42,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
         try await ClientSession.read(options) { client, console in
             let names = try await selection.selector.some(client)
             guard let name = names.first, names.count == 1 else {
-                throw ValidationError("--check needs exactly one virtual machine; \(names.count) are selected.")
+                throw ValidationError("--check needs exactly one virtual machine, but \(names.count) are selected.")
             }
             let found = try await client.checkMigration(of: name, to: to)
             try console.show(found) { ExplanationText.text(of: found) }

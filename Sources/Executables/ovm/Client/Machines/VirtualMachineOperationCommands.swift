@@ -51,7 +51,7 @@ struct VirtualMachineStopCommand: AsyncParsableCommand {
     func run() async throws {
         let (force, timeout) = (end.force, end.timeoutSeconds)
         let run = MachineOperationRun(
-            options, reason, wait, selection, word: "stops", towards: .poweredOff, confirmation: end.confirmation("stop"))
+            options, reason, wait, selection, word: "stopping", towards: .poweredOff, confirmation: end.confirmation("stop"))
         try await run.run { client, name throws(ClientError) in
             try await client.stopMachine(name, force: force, timeoutSeconds: timeout)
         }
@@ -79,7 +79,7 @@ struct VirtualMachineRebootCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (force, timeout) = (end.force, end.timeoutSeconds)
-        let run = MachineOperationRun(options, reason, wait, selection, word: "reboots", confirmation: end.confirmation("reboot"))
+        let run = MachineOperationRun(options, reason, wait, selection, word: "rebooting", confirmation: end.confirmation("reboot"))
         try await run.run { client, name throws(ClientError) in
             try await client.rebootMachine(name, force: force, timeoutSeconds: timeout)
         }
@@ -103,7 +103,7 @@ struct VirtualMachinePauseCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "pauses", towards: .paused).run {
+        try await MachineOperationRun(options, reason, wait, selection, word: "pausing", towards: .paused).run {
             client, name throws(ClientError) in
             try await client.pauseMachine(name)
         }
@@ -125,7 +125,7 @@ struct VirtualMachineUnpauseCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "unpauses", towards: .running).run {
+        try await MachineOperationRun(options, reason, wait, selection, word: "unpausing", towards: .running).run {
             client, name throws(ClientError) in
             try await client.unpauseMachine(name)
         }
@@ -138,7 +138,7 @@ struct MachineOperationRun {
     private let reason: ReasonOption
     private let wait: WaitOption
     private let selection: MachineSelectionArguments
-    /// The verb for the task's message, such as `stops`.
+    /// The verb for the task's message, such as `stopping`.
     private let word: String
     private let goal: MachineStatus?
     private let confirmation: BulkConfirmation?
@@ -172,7 +172,7 @@ struct MachineOperationRun {
                 }
             }
             let task = try await begin(client, name)
-            guard isAwaited else { return try console.confirm(task, "Task \(task.id) \(word) \(name).") }
+            guard isAwaited else { return try console.confirm(task, "Task \(task.id) is \(word) \(name).") }
             let ended = try await client.finish(task.id)
             let machine = try await client.machine(name, after: ended, isAwaited: false)
             try console.confirm(machine, "\(machine.name) is \(machine.status)" + (machine.server.map { " on \($0)." } ?? "."))

@@ -43,7 +43,7 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
     private func start(_ name: String, _ client: PoolClient, _ console: Console) async throws {
         let explanation = try await Self.explain(name, client)
         let task = try await client.startMachine(name)
-        guard !wait.noWait else { return try console.confirm(task, "Task \(task.id) starts \(name).") }
+        guard !wait.noWait else { return try console.confirm(task, "Task \(task.id) is starting \(name).") }
         let ended = try await client.finish(task.id)
         let machine = try await client.machine(name, after: ended, isAwaited: false)
         try console.show(machine) {

@@ -23,7 +23,7 @@ struct VirtualMachineSuspendCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "suspends").run { client, name throws(ClientError) in
+        try await MachineOperationRun(options, reason, wait, selection, word: "suspending").run { client, name throws(ClientError) in
             // A warning is enough here. The operator can undo the suspension with a resume.
             if let warning = MachineText.warningOfSuspend(try await client.machine(name)) { Console.complain(warning) }
             return try await client.suspendMachine(name)
@@ -49,7 +49,7 @@ struct VirtualMachineResumeCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "resumes").run { client, name throws(ClientError) in
+        try await MachineOperationRun(options, reason, wait, selection, word: "resuming").run { client, name throws(ClientError) in
             try await client.resumeMachine(name)
         }
     }

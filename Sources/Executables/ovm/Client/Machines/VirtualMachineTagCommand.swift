@@ -45,7 +45,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
 
         func validate() throws {
             guard pair == nil else { return }
-            throw ValidationError("The tag \(key) has no value. Write `ovm vm tag set \(target.name) \(key) VALUE`.")
+            throw ValidationError("The tag \"\(key)\" has no value. Write `ovm vm tag set \(target.name) \(key) VALUE`.")
         }
 
         func run() async throws {
@@ -104,14 +104,14 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 guard let name = target.selector.only else {
                     let names = try await target.selector.some(client)
-                    let line = { (machine: MachineDocument) in "\(machine.name) has no tag \(key).\n" }
+                    let line = { (machine: MachineDocument) in "\(machine.name) no longer has the tag \"\(key)\".\n" }
                     return try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
                         try await client.deleteTag(key, of: name)
                         return try await client.machine(name)
                     }
                 }
                 try await client.deleteTag(key, of: name)
-                try console.confirm(DoneDocument(), "\(name) has no tag \(key).")
+                try console.confirm(DoneDocument(), "\(name) no longer has the tag \"\(key)\".")
             }
         }
     }

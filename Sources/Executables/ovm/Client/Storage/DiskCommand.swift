@@ -116,7 +116,7 @@ struct DiskCommand: AsyncParsableCommand {
         var repository: String?
         @Flag(help: "Only disks that no virtual machine uses.")
         var unused = false
-        @Flag(help: "Also list CD images, template disks, and files uploaded for an import (disk images and OVA files).")
+        @Flag(help: "Also list ISO files, template disks, and files uploaded for an import (disk images and OVA files).")
         var all = false
 
         func run() async throws {

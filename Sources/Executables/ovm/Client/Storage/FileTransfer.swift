@@ -20,7 +20,7 @@ struct FileSourceArguments: ParsableArguments {
     var digest: String?
     @Option(
         help: ArgumentHelp(
-            "The group that shares the new disk, CD image or template (default: your group, if you have only one).", valueName: "group"),
+            "The group that shares the new disk, ISO file or template (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 
@@ -46,7 +46,7 @@ struct FileTransfer {
     func run(_ client: PoolClient) async throws -> VolumeDocument {
         let volume = try await source.isAddress ? download(client) : upload(client)
         guard volume.status == "ready" else {
-            Console.complain(TextTable.printable(volume.cause ?? "Volume \(name) is \(volume.status)."))
+            Console.complain(TextTable.printable(volume.cause ?? "Volume \"\(name)\" is \(volume.status)."))
             throw ExitCode(1)
         }
         return volume

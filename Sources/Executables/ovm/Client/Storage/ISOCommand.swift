@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm iso`
 struct ISOCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "iso", abstract: "Manage CD images, for example to install operating systems.",
+        commandName: "iso", abstract: "Manage ISO files, for example to install operating systems.",
         discussion: """
               ovm iso upload debian.iso
               ovm vm create db01 --memory 4G --disk 40G --cd debian --start
@@ -15,7 +15,7 @@ struct ISOCommand: AsyncParsableCommand {
 
     struct Upload: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "upload", abstract: "Add a CD image to the pool.",
+            commandName: "upload", abstract: "Add an ISO file to the pool.",
             discussion: """
                 The progress is printed to standard error. If the upload is interrupted, run the same command again to resume it. The \
                 file's SHA-256 checksum is verified at the end.
@@ -47,18 +47,18 @@ struct ISOCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 guard !noWait else {
                     let begun = try await transfer.beginDownload(client)
-                    return try console.confirm(begun, "Task \(begun.task ?? 0) fetches \(name).")
+                    return try console.confirm(begun, "Task \(begun.task ?? 0) is downloading ISO file \"\(name)\".")
                 }
                 let image = try await transfer.run(client)
                 let approval = image.approved ? "" : " A manager can let all accounts use it: `ovm iso approve \(name)`."
-                try console.confirm(image, "\(name) is ready.\(approval)")
+                try console.confirm(image, "ISO file \"\(name)\" is ready.\(approval)")
             }
         }
     }
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List the CD images that you can use.",
+            commandName: "ls", abstract: "List the ISO files that you can use.",
             discussion: """
                   ovm iso ls
                 """)
@@ -76,7 +76,7 @@ struct ISOCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Show a CD image with its checksum.",
+            commandName: "show", abstract: "Show an ISO file with its checksum.",
             discussion: """
                   ovm iso show debian
                 """)
@@ -96,7 +96,7 @@ struct ISOCommand: AsyncParsableCommand {
 
     struct Approve: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "approve", abstract: "Let all accounts use a CD image.",
+            commandName: "approve", abstract: "Let all accounts use an ISO file.",
             discussion: """
                   ovm iso approve debian
                   ovm iso approve debian --withdraw
@@ -113,14 +113,14 @@ struct ISOCommand: AsyncParsableCommand {
                 let image = try await client.aboutImage { client throws(ClientError) in
                     try await client.changeVolume(name, ChangeVolumeRequest(approved: !withdraw))
                 }
-                try console.confirm(image, "\(name) is \(withdraw ? "no longer " : "")approved.")
+                try console.confirm(image, "ISO file \"\(name)\" is \(withdraw ? "no longer " : "")approved.")
             }
         }
     }
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Delete CD images.",
+            commandName: "rm", abstract: "Delete ISO files.",
             discussion: """
                 An image that is in a CD drive cannot be deleted. Eject it first with `ovm vm cd eject`.
 

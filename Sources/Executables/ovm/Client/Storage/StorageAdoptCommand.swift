@@ -13,7 +13,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
 
               running_pool, publish_pool  virtual machines
               seed_pool                   templates
-              iso_pool                    CD images
+              iso_pool                    ISO files
               sharedDisk                  disks
 
             The virtual machines keep their UUIDs and MAC addresses. They stay off until you start them. If you run the command again, it \

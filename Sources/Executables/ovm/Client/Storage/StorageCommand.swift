@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm storage`
 struct StorageCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "storage", abstract: "Manage the repositories, which store the pool's disks and CD images.",
+        commandName: "storage", abstract: "Manage the repositories, which store the pool's disks and ISO files.",
         discussion: """
             A repository is a folder or an LVM thin pool. A virtual machine can migrate only to servers that can access its disks.
 
@@ -53,7 +53,7 @@ struct StorageCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 var added = try await client.addRepository(request)
                 if let task = added.task {
-                    guard !wait.noWait else { return try console.confirm(added, "Task \(task) prepares repository \(added.name).") }
+                    guard !wait.noWait else { return try console.confirm(added, "Task \(task) is preparing repository \"\(added.name)\".") }
                     _ = try await client.finish(task)
                     added = try await client.repository(added.name)
                 }
@@ -83,7 +83,7 @@ struct StorageCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Show a repository with its disks and CD images.",
+            commandName: "show", abstract: "Show a repository with its disks and ISO files.",
             discussion: """
                   ovm storage show OVS
                 """)
@@ -109,7 +109,7 @@ struct StorageCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check", abstract: "Check repositories for missing files and unknown files.",
             discussion: """
-                The command reports disks and CD images whose file is missing, and files that the pool does not know. It deletes nothing. \
+                The command reports disks and ISO files whose file is missing, and files that the pool does not know. It deletes nothing. \
                 The exit status is 1 if a file is missing.
 
                   ovm storage check
@@ -146,7 +146,7 @@ struct StorageCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let renamed = try await client.renameRepository(repository, to: name)
-                try console.confirm(renamed, "Repository \(repository) is now \(renamed.name).")
+                try console.confirm(renamed, "Repository \"\(repository)\" is now called \"\(renamed.name)\".")
             }
         }
     }
@@ -167,7 +167,7 @@ struct StorageCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let done = try await client.removeRepository(name)
-                try console.confirm(done, "Repository \(name) is no longer in the pool. Its files are unchanged.")
+                try console.confirm(done, "Repository \"\(name)\" is no longer in the pool. Its files are unchanged.")
             }
         }
     }

@@ -137,7 +137,7 @@ struct TemplateCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let template = try await client.approveTemplate(name, !withdraw)
-                try console.confirm(template, "\(name) is \(withdraw ? "no longer " : "")approved.")
+                try console.confirm(template, "Template \"\(name)\" is \(withdraw ? "no longer " : "")approved.")
             }
         }
     }
@@ -158,7 +158,7 @@ struct TemplateCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let done = try await client.deleteTemplate(name)
                 try await client.settle(done, isAwaited: !wait.noWait)
-                try console.confirm(done, "Template \(name) is deleted.")
+                try console.confirm(done, "Template \"\(name)\" is deleted.")
             }
         }
     }

@@ -47,7 +47,7 @@ struct VolumeRemoval {
                     try await areImages
                     ? client.aboutImage { client throws(ClientError) in try await client.deleteVolume(name) } : client.deleteVolume(name)
                 try await client.settle(done, isAwaited: !wait.noWait)
-                try console.confirm(done, "\(name) is deleted.")
+                try console.confirm(done, "\(areImages ? "ISO file" : "Disk") \"\(name)\" is deleted.")
             }
         }
     }
@@ -94,7 +94,7 @@ struct PackageImport {
         let package = try await upload(client)
         let name = package.name
         let advice =
-            "The uploaded file is kept in the pool as \(name), so that you can try again. To delete it, run `ovm disk rm \(name)`.\n"
+            "The uploaded file is kept in the pool as \"\(name)\", so that you can try again. To delete it, run `ovm disk rm \(name)`.\n"
         return try await client.use(package: name, onKept: { Console.note(advice) }) { try await make(package) }
     }
 
