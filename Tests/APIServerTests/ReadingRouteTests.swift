@@ -156,7 +156,7 @@ struct ServerRouteTests {
         let expected = [
             PlacedMachineDocument(name: "web01", status: "Initializing", obstacle: nil),
             PlacedMachineDocument(
-                name: "web02", status: "Initializing", obstacle: "alpha is not a preferred server of this virtual machine."),
+                name: "web02", status: "Initializing", obstacle: "Server alpha is not a preferred server of this virtual machine."),
         ]
         #expect(begun.machines == expected)
         #expect(shown.machines == expected)

@@ -302,7 +302,7 @@ struct CommandTests {
         #expect(changed.contains("overcommitRatio: 6\n") && changed.contains("voterReplacementSeconds: 600\n"), "\(changed)")
         #expect(late.isOneSentenceOfEach && late.errors.contains("Check the current state"), "\(late.errors)")
         #expect(again.contains("voter replacement  after 90s without contact"), "\(again)")
-        #expect(impossible.isOneSentenceOfEach && impossible.errors.contains("must be 1, 3, 5 or 7,"), "\(impossible.errors)")
+        #expect(impossible.isOneSentenceOfEach && impossible.errors.contains("1, 3, 5 or 7"), "\(impossible.errors)")
         #expect(nothing.status == 2 && nothing.errors.contains("--voter-replacement"), "\(nothing.errors)")
         #expect(corrected.status == 0 && corrected.errors.hasPrefix("The pool's time is 20"), "\(corrected.errors)")
         #expect(try output("event ls --kind setting-changed").contains("rack7"))

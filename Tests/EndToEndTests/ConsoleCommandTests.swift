@@ -192,7 +192,7 @@ struct ConsoleCommandTests {
         let off = try ovm("vm", "console", machine)
         let absent = try ovm("vm", "console", "nobody")
         let viewer = try ovm("vm", "vnc", "nobody")
-        #expect(off.isOneSentenceOfEach && off.errors.contains("is PoweredOff and has no console"), "\(off.errors)")
+        #expect(off.isOneSentenceOfEach && off.errors.contains("because its status is PoweredOff"), "\(off.errors)")
         #expect(absent.isOneSentenceOfEach, "\(absent.errors)")
         #expect(viewer.isOneSentenceOfEach, "\(viewer.errors)")
         #expect(try ovm("vm", "start", machine).status == 0)

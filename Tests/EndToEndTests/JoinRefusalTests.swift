@@ -80,7 +80,7 @@ struct JoinRefusalTests {
         let outcome = try served.join(token, "charlie")
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
-        #expect(outcome.errors.contains("used by another server") && outcome.errors.contains("Create a new one"), "\(outcome.errors)")
+        #expect(outcome.errors.contains("used by another server") && outcome.errors.contains("Create a new token"), "\(outcome.errors)")
         #expect(!served.isThere("charlie"))
         #expect(try served.servers() == before)
     }

@@ -172,7 +172,7 @@ struct IdentityProviderTests {
             Issue.record("a huge answer was accepted")
             return
         }
-        #expect(slowness.contains("no complete answer"))
+        #expect(slowness.contains("No complete answer"))
         #expect(size.contains("longer than"))
     }
 

@@ -117,7 +117,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
                 try await group.waitForAll()
             }
             #expect(finished.value == 1)
-            #expect(await failure { try await near.write([1]) } == "The connection to server server2 is already closed.")
+            #expect(await failure { try await near.write([1]) } == "The connection to server server2 was closed too early.")
             near.close(nil)
             far.close(nil)
             try await eventually("the connection stays open") { await scene.receiving.transfers == 0 }
@@ -198,7 +198,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let unknown = try Scene.transfer(with: 9)
             #expect(
                 await failure { try await scene.sending.network.openTransfer(unknown) }
-                    == "The source server does not know the address of the target server.")
+                    == "The source server does not know the address of the target server. Check `ovm server ls`.")
 
             let network = scene.sending.network
             let calling = Task { await failure { try await network.openTransfer(there) } }
@@ -337,7 +337,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let more = try Scene.transfer(with: 2, machine: 8)
             #expect(
                 await failure { try await scene.sending.network.openTransfer(more) }
-                    == "The source server has reached its limit of 1 outgoing migrations.")
+                    == "The source server has reached its limit of 1 outgoing migrations. Try again later.")
             #expect(
                 try await scene.answer(to: 3, machine: 9).frame
                     == .transferEnd(TransferFailure("The target server has reached its limit of 1 incoming migrations.")))

@@ -34,8 +34,8 @@ struct VolumeDiskTests {
     @Test("no server takes a machine whose volume is incomplete, and the cure names a command")
     func refusesIncompleteVolumes() throws {
         let cures: [(VolumeDefect, String)] = [
-            (.unfinished(TaskID(12)), "ovm task watch 12."), (.deleting(TaskID(12)), "ovm disk show data."),
-            (.failed, "ovm disk show data."),
+            (.unfinished(TaskID(12)), "`ovm task watch 12`."), (.deleting(TaskID(12)), "`ovm disk show data`."),
+            (.failed, "`ovm disk show data`."),
         ]
         for (defect, cure) in cures {
             let disk = try Self.disk("/OVS/a.img", on: [ServerID(1)], defect)

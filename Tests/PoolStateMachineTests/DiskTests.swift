@@ -58,7 +58,7 @@ struct DiskTests {
 
         expectRefused(refused, .noServerFits)
         #expect(Self.message(refused).contains("cannot open /OVS/a.img, which virtual machine one uses on server"))
-        #expect(Self.message(refused).contains("ovm vm stop one."))
+        #expect(Self.message(refused).contains("`ovm vm stop one`."))
         try scene.start(copy)
     }
 

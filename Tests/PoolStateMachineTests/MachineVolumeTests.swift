@@ -97,8 +97,8 @@ struct MachineVolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(early, .noServerFits)
-        #expect(Self.message(early).contains("alpha cannot open the disk \"web\", which is not complete yet (likewise beta)"))
-        #expect(Self.message(early).hasSuffix("ovm task watch \(task)."))
+        #expect(Self.message(early).contains("alpha (and also beta) cannot open the disk \"web\", which is not complete yet"))
+        #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
         try pool.scene.start(machine.id)
     }
 
@@ -202,7 +202,7 @@ struct MachineVolumeTests {
         #expect(Self.message(spoiled).hasSuffix("Stop the virtual machine first: `ovm vm stop web`."))
         expectRefused(early, .noServerFits)
         expectRefused(attached, .noServerFits)
-        #expect(Self.message(early).hasSuffix("ovm task watch \(task)."))
+        #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
         try pool.scene.start(machine.id)
     }
 

@@ -238,7 +238,7 @@ struct OperationTests {
 
         #expect(unpause.message.contains("cannot be unpaused, because it is Running on server"))
         #expect(reboot.message.contains("cannot be rebooted, because it is Paused"))
-        #expect(reboot.message.hasSuffix("The machine can be unpaused: `ovm vm unpause web`."))
-        #expect(start.message.hasSuffix("The machine can be unpaused: `ovm vm unpause web`."))
+        #expect(reboot.message.hasSuffix("Unpause the machine first: `ovm vm unpause web`."))
+        #expect(start.message.hasSuffix("To unpause the machine instead, run `ovm vm unpause web`."))
     }
 }

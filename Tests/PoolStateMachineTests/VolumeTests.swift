@@ -31,12 +31,13 @@ struct VolumeTests {
         let data = try StorageScene.reference("data")
 
         pool.scene.report(task, .failed(cause: "The disk is full. Delete something."))
+        #expect(try pool.volume("data").state == .failed(cause: "The disk is full. Delete something."))
         let resized = pool.scene.apply(.volume(data, .resize(Mebibytes(2_000))))
         let deletion = try pool.scene.task(pool.scene.apply(.volume(data, .delete)))
         pool.scene.report(deletion, .done(StorageFindings()))
 
         expectRefused(resized, .volumeStateForbids)
-        #expect(Self.message(resized).contains("The disk is full."))
+        #expect(Self.message(resized).contains("`ovm disk show data` shows the error."))
         #expect(try pool.task(task).state == .failed && pool.task(deletion).state == .done)
         #expect(pool.scene.state.volumes.isEmpty && pool.scene.state.inconsistency == nil)
     }

@@ -124,7 +124,8 @@ struct HostileTests {
         let lastIndex = follower.lastIndex
         let good = follower.hear(part(9, [1]), term: 1, from: 2)
 
-        #expect(damaged.notices == ["A snapshot of the pool's state from server 2 was ignored: It is damaged."] && damaged.writes.isEmpty)
+        #expect(damaged.notices == ["This server ignored a snapshot from the master (server ID 2). It is damaged."])
+        #expect(damaged.writes.isEmpty)
         #expect(far.notices.count == 1 && far.writes.isEmpty)
         #expect(lastIndex == index(1))
         #expect(good.writes.count == 1 && follower.lastIndex == index(9))

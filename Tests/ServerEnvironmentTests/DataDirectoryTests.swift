@@ -71,7 +71,7 @@ struct DataDirectoryTests {
 
             #expect(errors[0] == "ovm cannot use \(link.path), because it is not a directory. Fix the cause, then try again.")
             #expect(errors[1] == "ovm cannot use \(file.path), because it is not a directory. Fix the cause, then try again.")
-            #expect(errors[2] == "Cannot check \(absent.path): No such file or directory. Fix the cause, then try again.")
+            #expect(errors[2] == "ovm cannot check \(absent.path): No such file or directory. Fix the cause, then try again.")
         }
     }
 

@@ -353,7 +353,7 @@ private let cancelled = DomainOperationResult.failed(cause: "The migration was c
             let result = await receiver.receive(try Scene.specification(7, epoch: 2), try Scene.transfer(), from: way)
 
             guard case .failed(let cause) = result else { throw Missing() }
-            #expect(cause.contains("domain of a simulated host"))
+            #expect(cause.contains("the migration data"))
             #expect(try await receiver.listDomains().isEmpty)
         }
     }

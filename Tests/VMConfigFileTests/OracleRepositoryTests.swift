@@ -128,7 +128,7 @@ struct OracleRepositoryTests {
             (["running_pool/20_a/vm.cfg": 9], [:], "running_pool/20_a/vm.cfg", "running_pool/20_a/vm.cfg could not be read."),
             (
                 ["running_pool/20_a/vm.cfg": 9], ["running_pool/20_a/vm.cfg": "name = "], "running_pool/20_a/vm.cfg",
-                "running_pool/20_a/vm.cfg:1:8: Found"
+                "running_pool/20_a/vm.cfg:1:8: The file ends"
             ),
             (
                 ["running_pool/20_a/vm.cfg": 9], ["running_pool/20_a/vm.cfg": "name = 'a'; disk = ['phy:/dev/sdb,xvda,w']"],

@@ -58,7 +58,7 @@ struct PlanTests {
 
         let error = #expect(throws: XenRefusal.self) { try Scene.libxl(plan) }
 
-        #expect(error?.cause == "The key `cpus` selects none of the 4 CPUs of this server.")
+        #expect(error?.cause == "The key `cpus` selects none of the 4 CPUs of the chosen server.")
     }
 
     @Test("a paravirtualized machine needs a kernel, a bootloader or pvgrub")

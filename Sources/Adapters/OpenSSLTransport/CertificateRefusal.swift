@@ -66,7 +66,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
             The server did not present the certificate authority from the join token (SHA-256 of its key: \(pinned.hexadecimal)). \
             Either the pool has replaced its authority since the token was created, or somebody is intercepting the connection. \
-            Create a new token with `ovm pool token create`.
+            Create a new token on a server of the pool: `ovm pool token create`.
             """
         case .untrustedWebsite(let reason):
             "The web server's certificate is not trusted (\(reason)). Check the host name, the expiry date and the trusted authorities."

@@ -30,8 +30,8 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
             refusal.message
         case .alertReceived(let alert) where alert.isAboutCertificate:
             """
-            The peer refused our certificate (\(alert)). Check with `ovm server ls` that this server is still a member of the pool. \
-            Also compare the clocks of both servers.
+            The peer refused our certificate (\(alert)). Check with `ovm server ls` that both servers are still members of the pool. \
+            Also compare their clocks.
             """
         case .alertReceived(let alert):
             "The peer ended the connection (\(alert)). Look for the cause in the peer's log."

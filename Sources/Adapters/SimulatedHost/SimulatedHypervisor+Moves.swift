@@ -190,10 +190,10 @@ struct TravellingText: Sendable {
                     found = document
                 }
             } catch {
-                throw TransferFailure("The target server cannot read the domain of a simulated host, because \(error.reason).")
+                throw TransferFailure("The target server cannot read the migration data, because \(error.reason).")
             }
         }
-        guard let found else { throw TransferFailure("The stream ended before the domain of a simulated host arrived.") }
+        guard let found else { throw TransferFailure("The connection ended before the migration data arrived. Try again.") }
         return found
     }
 }

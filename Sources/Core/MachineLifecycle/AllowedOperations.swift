@@ -108,10 +108,14 @@ extension VirtualMachine {
         if operation == .rename || operation == .delete, status == .suspended {
             return "First resume the machine (`ovm vm resume \(name)`), then stop it."
         }
-        if operation == .rename || operation == .delete, step(towards: operation) == .stop {
-            return "Stop the machine first: `ovm vm stop \(name)`."
+        if operation == .pause, status == .paused { return "No action is needed." }
+        if operation == .suspend, status == .suspended { return "No action is needed." }
+        if let step = step(towards: operation) {
+            let verb = step.rawValue
+            let replaced: [MachineOperation] = step == .start ? [.reboot, .unpause, .resume] : [.start, .unpause, .resume]
+            if step != .stop, replaced.contains(operation) { return "To \(verb) the machine instead, run `ovm vm \(verb) \(name)`." }
+            return "\(verb.prefix(1).uppercased())\(verb.dropFirst()) the machine first: `ovm vm \(verb) \(name)`."
         }
-        if let step = step(towards: operation) { return "The machine can be \(step.participle): `ovm vm \(step.rawValue) \(name)`." }
         if status == .unknown, let server {
             return server.isHeard ? "Check the machine's server first: `ovm server show \(server.name)`." : server.cureOfSilence
         }

@@ -31,7 +31,9 @@ extension MachineStep {
         guard machine.awaitedStart?.isGivenUp == true else {
             return endPlacement(.off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will retry the start."))
         }
-        let reasons = failures.map { "The pool tried server \(servers[$0.server].name). \($0.cause)" }.joined(separator: " ")
+        let reasons = failures.enumerated()
+            .map { "Attempt \($0.offset + 1) was on server \(servers[$0.element.server].name). \($0.element.cause)" }
+            .joined(separator: " ")
         endPlacement(
             .off(.failed), task: .failed, cause: PoolLimits.bounded("The automatic start failed \(failures.count) times. \(reasons)"))
     }

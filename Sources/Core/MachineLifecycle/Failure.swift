@@ -16,7 +16,8 @@ extension VirtualMachine {
         default:
             guard placement?.order?.isWaiting == true else {
                 throw Refused(
-                    .taskNotCancellable, "The \(kind.words) of virtual machine \(name) can no longer be cancelled. Wait until it is done.")
+                    .taskNotCancellable,
+                    "It is too late to cancel the \(kind.words) task of virtual machine \(name). Wait until the task is done.")
             }
             if case .resize? = placement?.order?.action { step.undoResize() }
             step.endTask(.cancelled, cause: "The task was cancelled before the server received it.")

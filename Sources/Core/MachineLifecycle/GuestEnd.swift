@@ -42,8 +42,8 @@ extension VirtualMachine {
             step.note(
                 .machineCoreDumpFailed,
                 """
-                The memory of virtual machine \(name) could not be dumped on server \(step.server.name). \(cause) The domain will be \
-                destroyed without a dump.
+                The memory of virtual machine \(name) could not be dumped on server \(step.server.name). \(cause) The pool continues \
+                without a dump.
                 """)
         }
         return step
@@ -78,7 +78,9 @@ extension VirtualMachine {
         } else if step.machine.awaitedStart != nil {
             step.failAutomaticStart(placement, cause: cause)
         } else {
-            step.endPlacement(.off(placement.offReason(after: reason)), task: placement.stopState, cause: cause)
+            let isRebootStop = reason == .rebootedItself && endManner == nil && placement.end?.isTooSoon != true
+            let text = isRebootStop ? PoolLimits.bounded("\(cause) It stays off because of `on_reboot` in its vm.cfg.") : cause
+            step.endPlacement(.off(placement.offReason(after: reason)), task: placement.stopState, cause: text)
         }
         return step
     }
@@ -163,7 +165,8 @@ extension MachineStep {
         leave()
         if order == nil { endTask(.failed, cause: cause) }
         place(on: server, .restart, order)
-        let sentence = "\(cause) Server \(server.name) is restarting the virtual machine."
+        let why = !isReboot && placement.end?.reason == .poweredOffItself ? " because of `on_poweroff` in its vm.cfg" : ""
+        let sentence = "\(cause) Server \(server.name) is restarting the virtual machine\(why)."
         proceed(cause: sentence)
         explain(sentence)
     }

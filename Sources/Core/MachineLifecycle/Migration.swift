@@ -8,7 +8,8 @@ extension VirtualMachine {
     package func requireMovable() throws(Refused) {
         if let kind = placement?.order?.action.noun {
             throw Refused(
-                .machineStateForbids, "The \(kind) of virtual machine \(name) is not done yet. \(adviceToWait), then migrate the machine.")
+                .machineStateForbids,
+                "Virtual machine \(name) is busy with another operation (\(kind)). \(adviceToWait), then migrate the machine.")
         }
         guard placement?.formerSize == nil else {
             throw Refused(
@@ -78,7 +79,7 @@ extension VirtualMachine {
         }
         return once(
             .sendDomain(domain: domain.domain, transfer(migration, with: migration.target)), attempts,
-            otherwise: "The guest still runs on the source server, although the hypervisor reported no error.")
+            otherwise: "The hypervisor reported success, but the guest still runs on the source server.")
     }
 
     /// Waits for the log, because the target may have the whole guest.
@@ -129,7 +130,7 @@ extension VirtualMachine {
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
         case nil: return failed("The migrated domain is missing on the target server.")
-        default: return failed("The target server received the domain, but the domain is not paused as expected.")
+        default: return failed("The domain must arrive paused on the target server, but it was in another state.")
         }
     }
 

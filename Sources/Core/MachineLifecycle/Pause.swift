@@ -18,10 +18,10 @@ extension VirtualMachine {
     // MARK: The server
 
     func nextPauseStep(_ domain: DomainReport, _ attempts: Attempts) -> NextStep {
-        once(.pause(domain: domain.domain), attempts, otherwise: "The guest still runs, although the hypervisor reported no error.")
+        once(.pause(domain: domain.domain), attempts, otherwise: "The hypervisor reported success, but the guest still runs.")
     }
 
     func nextUnpauseStep(_ domain: DomainReport, _ attempts: Attempts) -> NextStep {
-        once(.unpause(domain: domain.domain), attempts, otherwise: "The guest is still paused, although the hypervisor reported no error.")
+        once(.unpause(domain: domain.domain), attempts, otherwise: "The hypervisor reported success, but the guest is still paused.")
     }
 }

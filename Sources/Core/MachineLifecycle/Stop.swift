@@ -23,9 +23,9 @@ extension VirtualMachine {
         case .placed(let placement):
             if placement.isImageNeeded, manner != .destroy { throw refusalOfImage("stopped") }
             if case .stop(let present, _)? = placement.order?.action, present.covers(manner), let same = self.task { return (step, same) }
-            step.giveUpMigration(.cancelled, cause: "A request to stop the virtual machine cancelled the migration.")
+            step.giveUpMigration(.cancelled, cause: "The migration was cancelled, because the virtual machine is being stopped.")
             step.order(.stop(manner, image: image), .stop, task, doing: "stopping the virtual machine", done: "stopped")
-            step.note(.machineStopping, "Virtual machine \(name) will be stopped\(manner.words(on: step.server.name)).")
+            step.note(.machineStopping, "Virtual machine \(name) will be \(manner.words("stopped", on: step.server.name)).")
         }
         return (step, task)
     }
@@ -33,7 +33,7 @@ extension VirtualMachine {
     package func reboot(_ manner: EndManner, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         step.order(.reboot(manner), .reboot, task, doing: "rebooting the virtual machine", done: "rebooted")
-        step.note(.machineRebooting, "Virtual machine \(name) will be rebooted\(manner.words(on: step.server.name)).")
+        step.note(.machineRebooting, "Virtual machine \(name) will be \(manner.words("rebooted", on: step.server.name)).")
         return step
     }
 
@@ -108,7 +108,7 @@ extension MachineStep {
         explain("The guest can no longer be resumed from its memory image. \(rest)", isNoted: false)
         note(
             .machineImageDiscarded,
-            "Virtual machine \(machine.name) can no longer be resumed from its memory image on \(image.storage(servers)). \(rest)")
+            "Virtual machine \(machine.name) was stopped, so its memory image on \(image.storage(servers)) is no longer valid. \(rest)")
     }
 }
 
@@ -128,13 +128,16 @@ extension EndManner {
     /// Whether a stop that is under way does what a new one asks for.
     fileprivate func covers(_ new: EndManner) -> Bool { self == new || self == .destroy && new == .ask }
 
-    /// The manner after "will be stopped".
-    fileprivate func words(on server: String) -> String {
+    /// The words after "will be".
+    fileprivate func words(_ done: String, on server: String) -> String {
         switch self {
-        case .ask: " on server \(server)"
-        case .destroy: " by force on server \(server)"
+        case .ask: "\(done) on server \(server)"
+        case .destroy: "\(done) by force on server \(server)"
         case .askThenDestroy(let patience):
-            " on server \(server). If the guest has not shut down after \(patience.components.seconds) s, its domain will be destroyed"
+            """
+            \(done) on server \(server). If the guest has not shut down after \(patience.components.seconds) s, it will be \(done) \
+            by force
+            """
         }
     }
 }

@@ -37,7 +37,7 @@ extension VirtualMachine {
         let file = DomainImage(image, of: id, named: name, pool: agent.pool)
         return once(
             .suspend(domain: domain.domain, to: file), attempts,
-            otherwise: "The guest still runs, although the hypervisor reported no error.")
+            otherwise: "The hypervisor reported success, but the guest still runs.")
     }
 
     /// The domain is suspended for its image or for a migration, or because one of the two was given up.

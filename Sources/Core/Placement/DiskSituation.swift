@@ -144,35 +144,35 @@ extension PlacementRefusal {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
-                return "Give this machine another disk. An administrator can see who uses the current one: ovm vm explain \(machine)."
+                return "Choose another disk for \(machine), or ask an administrator to free this disk."
             }
             guard !holder.isSuspended else {
-                return "To free the disk, resume \(holder.name), then stop it: ovm vm resume \(holder.name)."
+                return "To free the disk, run `ovm vm resume \(holder.name)`, then `ovm vm stop \(holder.name)`."
             }
             return """
-                To share a disk with \(holder.name), set the access mode w! in both vm.cfg files. Otherwise stop \(holder.name) first: \
-                ovm vm stop \(holder.name).
+                To share the disk with \(holder.name), set the access mode `w!` in both vm.cfg files. Otherwise stop \(holder.name) \
+                first: `ovm vm stop \(holder.name)`.
                 """
         case .diskElsewhere(let path, _):
             return """
                 \(Self.adviceAboutSharing(path)) If the disk has moved, choose its new server: \
-                ovm vm set \(machine) --preferred SERVER.
+                `ovm vm set \(machine) --preferred SERVER`.
                 """
         case .diskServerUnknown(let path):
             return """
                 \(Self.adviceAboutSharing(path)) If only one server has the disk, choose that server: \
-                ovm vm set \(machine) --preferred SERVER.
+                `ovm vm set \(machine) --preferred SERVER`.
                 """
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
-                Mount the repository on the server that should run \(machine), or choose a server that has the repository: \
-                ovm storage show \(repository).
+                Mount the repository on the server that should run \(machine), or use a server that has the repository. \
+                `ovm storage show \(repository)` lists these servers.
                 """
         case .storageNotMounted(let root):
             return """
-                Mount \(root), or wait until that storage responds. After an outage, the machine needs that storage to start \
-                automatically. If its disks are no longer on shared storage, cancel the automatic start: ovm vm stop \(machine).
+                Mount \(root), or wait until that storage responds. If the machine no longer needs that storage, run \
+                `ovm vm stop \(machine)` to cancel its automatic start, then start it yourself.
                 """
         default: return nil
         }
@@ -181,10 +181,10 @@ extension PlacementRefusal {
     /// The advice for storage that several servers see without knowing that it is the same.
     private static func adviceAboutSharing(_ path: String) -> String {
         guard !StoragePath.isBelow(path, "/dev") else {
-            return "To check whether servers share a SAN disk, compare the disk's identity in the output of ovm server show."
+            return "To check whether servers share a SAN disk, compare its identity in `ovm server show SERVER` for each server."
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
-        return "If several servers share the folder \(folder), make it a repository: ovm storage add \(folder.shellWord)."
+        return "If several servers share the folder \(folder), make it a repository: `ovm storage add \(folder.shellWord)`."
     }
 }
 
@@ -269,8 +269,14 @@ extension PlacementDecision {
         for verdict in verdicts {
             if case .refused(let refusal) = verdict.finding, let cure = refusal.cure(for: machine) { return cure }
         }
-        let closed = verdicts.first { $0.finding == .refused(.inMaintenance) }
-        return closed.map { "End the maintenance of a server: ovm server maintenance off \($0.name)." }
+        if let closed = verdicts.first(where: { $0.finding == .refused(.inMaintenance) }) {
+            return "End the maintenance of a server: `ovm server maintenance off \(closed.name)`."
+        }
+        for verdict in verdicts {
+            guard case .refused(.imageNotReached(let image)) = verdict.finding, image.root == nil else { continue }
+            return "Try again when server \(image.name) can take \(machine), or discard the saved memory: `ovm vm stop \(machine) --force`."
+        }
+        return nil
     }
 }
 

@@ -101,6 +101,7 @@ package struct RuleConflict: Hashable, Sendable {
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more" : "\($0)" } }
     private var machinesWithPlace: String? {
         guard let machine, let server else { return machines }
-        return count > 1 ? "\(machine) (on \(server)) and \(count - 1) more" : "\(machine) (on \(server))"
+        let others = count > 2 ? " and \(count - 1) other machines" : count == 2 ? " and one other machine" : ""
+        return "\(machine) (on \(server))\(others)"
     }
 }

@@ -66,10 +66,10 @@ extension VolumeDefect {
     /// The advice to an operator, with a working command.
     func cure(for volume: VolumeName) -> String {
         switch self {
-        case .unfinished(let task): "Wait until the disk is complete: ovm task watch \(task)."
-        case .copying(let task): "Wait until the copy is complete: ovm task watch \(task)."
-        case .deleting: "Use another disk for the virtual machine. For details, run ovm disk show \(volume)."
-        case .failed: "Use another disk for the virtual machine. To see the cause, run ovm disk show \(volume)."
+        case .unfinished(let task): "Wait until the disk is complete: `ovm task watch \(task)`."
+        case .copying(let task): "Wait until the copy is complete: `ovm task watch \(task)`."
+        case .deleting: "Use another disk for the virtual machine. For details, run `ovm disk show \(volume)`."
+        case .failed: "Use another disk for the virtual machine. To see the cause, run `ovm disk show \(volume)`."
         }
     }
 }

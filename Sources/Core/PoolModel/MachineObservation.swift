@@ -60,7 +60,7 @@ extension MachineStopReason {
         case .crashed: "The guest crashed."
         case .vanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why."
         case .startFailed: "The start failed."
-        case .startInterrupted: "The agent stopped while it was starting the virtual machine. The virtual machine is not running."
+        case .startInterrupted: "The agent stopped while it was starting the virtual machine."
         }
     }
 }

@@ -13,7 +13,12 @@ package enum Principal: Hashable, Sendable, CustomStringConvertible {
 
     /// The principal at the start of a sentence.
     package var subject: String {
-        if case .operator(let name, _, _) = self { "Account \(name)" } else { description }
+        switch self {
+        case .operator(let name, _, _): "Account \(name)"
+        case .root: "The root user of this server"
+        case .server, .master: "This server"
+        case .joiner: "A joining server"
+        }
     }
 
     /// `operator NAME`, `server 3`, `root 3`, `token 7`, `master 1`.

@@ -11,7 +11,7 @@ extension PoolState {
 
     func checkIsNew(_ digest: SHA256Digest) throws(Refused) {
         guard accountsByToken[digest] == nil else {
-            throw Refused(.accountTokenTaken, "The new token is identical to an existing one. Create a new token.")
+            throw Refused(.accountTokenTaken, "The new token is identical to an existing one. Try again to get a different token.")
         }
     }
 
@@ -51,7 +51,10 @@ extension PoolState {
             guard new.isSession, let oldest = changed.tokens.firstIndex(where: \.isSession) else {
                 throw Refused(
                     .tooManyTokens,
-                    "Account \(account.name) has reached its limit of \(PoolLimits.tokensPerAccount) tokens. Remove one of them first.")
+                    """
+                    Account \(account.name) has reached its limit of \(PoolLimits.tokensPerAccount) tokens. Remove one first: \
+                    `ovm account token rm NUMBER --account \(account.name)`.
+                    """)
             }
             changed.tokens.remove(at: oldest)
         }

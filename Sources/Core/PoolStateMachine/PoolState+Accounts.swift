@@ -32,7 +32,9 @@ extension PoolState {
         if let token = definition.token { try checkIsNew(token) }
         if let identity = definition.externalIdentity { try check(identity) }
         guard accounts.count < PoolLimits.accounts else {
-            throw Refused(.tooManyAccounts, "The pool has reached its limit of \(PoolLimits.accounts) accounts. Revoke some first.")
+            throw Refused(
+                .tooManyAccounts,
+                "The pool has reached its limit of \(PoolLimits.accounts) accounts. Revoke one first: `ovm account revoke NAME`.")
         }
     }
 
@@ -193,9 +195,8 @@ extension PoolState {
     private func check(_ identity: ExternalIdentity) throws(Refused) {
         let limit = PoolLimits.externalIdentityBytes
         guard limit.contains(identity.issuer.utf8.count), limit.contains(identity.subject.utf8.count) else {
-            throw Refused(
-                .invalidValue,
-                "The identity for `--sso`, or the issuer in sso.json, is empty or longer than \(limit.upperBound) bytes. Correct it.")
+            let value = limit.contains(identity.subject.utf8.count) ? "issuer in sso.json" : "identity for `--sso`"
+            throw Refused(.invalidValue, "The \(value) must be 1 to \(limit.upperBound) bytes long. Correct it.")
         }
         if let other = account(withIdentity: identity) {
             throw Refused(

@@ -143,7 +143,9 @@ extension PoolState {
         // Limits the step, so that one entry cannot use up the numbers of a member.
         guard request.sequence - history.firstOutstanding < PoolLimits.requestStep else {
             return .refused(
-                PoolRefusal(.tooManyRequests, "The agent that received this command gave it a wrong sequence number. Restart that agent."))
+                PoolRefusal(
+                    .tooManyRequests,
+                    "The agent gave this command a wrong sequence number. Restart the agent on the server that you sent the command to."))
         }
         if let outcome = history.outcomes[request.sequence] { return outcome }
         // Removes the history from the dictionary first. Otherwise `forget` would change a copy.

@@ -30,12 +30,27 @@ extension PoolState {
             throw Refused(.noPool, "The pool does not exist yet. Run `ovm pool bootstrap` first.")
         }
         let role = role(of: entry.principal)
-        guard isAllowed(entry, role) else { throw Self.notAllowed(entry) }
+        guard isAllowed(entry, role) else { throw Self.notAllowed(entry, without: missingRole(for: entry, role)) }
         if let role, role < .manager { try checkOwnership(entry) }
     }
 
-    static func notAllowed(_ entry: PoolEntry) -> Refused {
-        Refused(.notAllowed, "\(entry.principal.subject) may not do this. Use an account that has the required role.")
+    /// The role that the command needs. Nil if the command is refused for another reason than an account's role.
+    private func missingRole(for entry: PoolEntry, _ role: OperatorRole?) -> OperatorRole? {
+        guard case .operator(_, let id, _) = entry.principal, let account = accounts[id], let role,
+            let permission = right(for: entry.command, by: account)
+        else { return nil }
+        let needed = permission == .itself ? account.role : permission.role
+        return role < needed ? needed : nil
+    }
+
+    static func notAllowed(_ entry: PoolEntry, without role: OperatorRole?) -> Refused {
+        guard let role else { return Refused(.notAllowed, "\(entry.principal.subject) may not do this. Ask an administrator.") }
+        return Refused(
+            .notAllowed,
+            """
+            \(entry.principal.subject) may not do this without the role `\(role.word)`. Use an account or token that has this role, or \
+            ask an administrator.
+            """)
     }
 
     static func notOwner(_ entry: PoolEntry) -> Refused {

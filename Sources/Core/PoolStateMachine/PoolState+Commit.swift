@@ -70,7 +70,7 @@ extension PoolState {
             return .none
         }
         guard !task.state.hasEnded, let machine = task.machine.flatMap({ machines[$0] }) else {
-            throw Refused(.taskNotCancellable, "Task \(id) has already ended with the status \(task.state.rawValue). Nothing was changed.")
+            throw Refused(.taskNotCancellable, "Task \(id) has already ended (status: \(task.state.rawValue)). Nothing was changed.")
         }
         try requireUnlocked(machine, toCancel: task)
         commit(try machine.cancel(task.kind, directory), entry)

@@ -34,7 +34,7 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may choose settings that give access to the server itself (\(Self.list(settings))). You can remove \
+                Only an administrator may choose settings that give access to the server itself: \(Self.list(settings)). Remove \
                 these settings, or ask an administrator to make this change.
                 """)
         }
@@ -100,7 +100,7 @@ extension PoolState {
         throw Refused(
             .administratorNeeded,
             """
-            Other users have a virtual machine with the same disk (\(Self.list(foreign.map(\.path)))). Choose another disk, or ask an \
+            A virtual machine of another user already uses \(Self.list(foreign.map(\.path))). Choose another disk, or ask an \
             administrator to make this change.
             """)
     }

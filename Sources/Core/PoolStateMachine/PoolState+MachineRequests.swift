@@ -115,7 +115,7 @@ extension PoolState {
         return (server, decision)
     }
 
-    /// The reasons against all servers. Servers with the same reason are named together: `alpha is in maintenance (likewise beta)`.
+    /// The reasons against all servers. Servers with the same reason are named together: `alpha (and also beta) is unreachable`.
     private static func reasons(of decision: PlacementDecision) -> String {
         var groups: [(message: String, servers: [String])] = []
         for verdict in decision.verdicts {
@@ -127,11 +127,11 @@ extension PoolState {
             }
         }
         let reasons = groups.map { group -> String in
-            let reason = "\(group.servers.prefix(1).joined()) \(group.message)"
+            let first = group.servers.prefix(1).joined()
             let others = group.servers.dropFirst()
-            guard !others.isEmpty else { return reason }
+            guard !others.isEmpty else { return "\(first) \(group.message)" }
             let rest = others.count > 7 ? " and \(others.count - 7) more" : ""
-            return "\(reason) (likewise \(others.prefix(7).joined(separator: ", "))\(rest))"
+            return "\(first) (and also \(others.prefix(7).joined(separator: ", "))\(rest)) \(group.message)"
         }
         let shown = reasons.prefix(8).joined(separator: "; ")
         return reasons.count > 8 ? "\(shown); and \(reasons.count - 8) more" : shown
@@ -194,12 +194,15 @@ extension PoolState {
         let isMemoryMissing = new.memory > machine.reserved.memory && reserved.memory > facts.capacity
         let isProcessorMissing = new.virtualCPUs > machine.reserved.virtualCPUs && reserved.virtualCPUs > processors
         guard isMemoryMissing || isProcessorMissing else { return }
+        let (need, less) =
+            isMemoryMissing
+            ? ("\(reserved.memory) of memory, but the limit is \(facts.capacity)", "less memory")
+            : ("\(reserved.virtualCPUs) virtual CPUs, but the limit is \(processors)", "fewer CPUs")
         throw Refused(
             .noServerFits,
             """
-            Server \(server.name) has no room for this change. Its virtual machines would need \(reserved.memory) of memory and \
-            \(reserved.virtualCPUs) virtual CPUs, but the limits are \(facts.capacity) and \(processors) virtual CPUs. Choose less memory \
-            or fewer CPUs, or stop another virtual machine on that server.
+            Server \(server.name) has no room for this change. Its virtual machines would need \(need). Choose \(less), or stop another \
+            virtual machine on that server.
             """)
     }
 

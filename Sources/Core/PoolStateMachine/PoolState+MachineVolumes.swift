@@ -22,7 +22,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The virtual machine cannot write to its new \(volume.mention). Set its `kind` to `disk`.
+                    The new \(volume.mention) cannot be used as a writable disk. In the request, set the `kind` of this volume to \
+                    `disk`.
                     """)
             }
         }

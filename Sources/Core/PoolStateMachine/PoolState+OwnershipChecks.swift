@@ -25,7 +25,7 @@ extension PoolState {
         case .createRule(let definition): try check(definition, reach, entry)
         case .cancelTask(let task):
             guard let found = tasks[task], let owners = owners(of: found), reach.sight.sees(owners) else { throw Self.notFound(task) }
-            guard reach.own.sees(owners) else { throw Self.notAllowed(entry) }
+            guard reach.own.sees(owners) else { throw Self.notAllowed(entry, without: .manager) }
         default: break
         }
     }
@@ -59,13 +59,13 @@ extension PoolState {
     private func check(_ reference: RuleReference, _ reach: Reach, _ entry: PoolEntry) throws(Refused) {
         guard let rule = rule(reference), sees(rule.definition, reach.sight) else { throw Self.notFound(reference) }
         let isOwn = rule.definition.machines.allSatisfy { machine(named: $0).map(reach.own.sees) ?? true }
-        guard isOwn, rule.definition.tags.isEmpty else { throw Self.notAllowed(entry) }
+        guard isOwn, rule.definition.tags.isEmpty else { throw Self.notAllowed(entry, without: .manager) }
     }
 
     private func check(_ definition: RuleDefinition, _ reach: Reach, _ entry: PoolEntry) throws(Refused) {
         for name in definition.machines {
             guard let machine = machine(named: name), reach.sight.sees(machine) else { throw Self.notFound(MachineReference.named(name)) }
-            guard reach.own.sees(machine) else { throw Self.notAllowed(entry) }
+            guard reach.own.sees(machine) else { throw Self.notAllowed(entry, without: .manager) }
         }
         guard definition.tags.isEmpty else {
             throw Refused(

@@ -107,8 +107,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    A path for `--release` must be absolute, must not contain "..", and can have at most \(PoolLimits.pathBytes) bytes. \
-                    Enter the path of a folder, for example /OVS/users.
+                    The path for `--release` or `--unrelease` is invalid. Enter an absolute path such as /OVS/users, without ".." and \
+                    with at most \(PoolLimits.pathBytes) bytes.
                     """)
             }
         }
@@ -122,7 +122,7 @@ extension PoolState {
         guard max(count, present.count) <= PoolLimits.releasedPaths else {
             throw Refused(
                 .invalidValue,
-                "At most \(PoolLimits.releasedPaths) paths can be released to users. Release a common parent folder instead.")
+                "The pool allows at most \(PoolLimits.releasedPaths) paths for users' disks. Use `--release` with a common parent folder.")
         }
     }
 
@@ -160,7 +160,7 @@ extension PoolState {
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append("An unreachable server now loses its vote to another server after \(now) s, instead of \(before) s.")
+            texts.append("The pool now waits \(now) s before it reassigns the vote of an unreachable server. The old wait was \(before) s.")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")

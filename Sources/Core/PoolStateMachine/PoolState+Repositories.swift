@@ -44,7 +44,7 @@ extension PoolState {
 
     func existing(_ reference: RepositoryReference) throws(Refused) -> Repository {
         guard let repository = repository(reference) else {
-            let name = if case .named(let name) = reference { "repository \"\(name)\"" } else { "repository with this number" }
+            let name = if case .named(let name) = reference { "repository \"\(name)\"" } else { "such repository" }
             throw Refused(.repositoryNotFound, "There is no \(name). `ovm storage ls` lists the repositories.")
         }
         return repository
@@ -64,7 +64,10 @@ extension PoolState {
         if let server, !server.roles.contains(.utility) {
             throw Refused(
                 .invalidValue,
-                "Server \(server.name) lacks the role `utility`, so it cannot add a repository. Choose a server with that role.")
+                """
+                Server \(server.name) lacks the role `utility`, so it cannot add a repository. Choose a server with that role from \
+                `ovm server ls`.
+                """)
         }
         let id = RepositoryID(appliedIndex.number)
         store(Repository(id: id, name: definition.name, place: definition.place, job: newTask))
@@ -99,7 +102,7 @@ extension PoolState {
             else {
                 throw Refused(
                     .invalidValue,
-                    "The path of the repository is relative, too long, or contains \"..\". Enter a path such as /OVS/main.")
+                    "The path of the repository is invalid. Enter a short, absolute path without \"..\", such as /OVS/main.")
             }
             guard location != "/", location != "/var", !Self.systemFolders.contains(where: { StoragePath.isAt(location, orBelow: $0) })
             else {
@@ -185,7 +188,7 @@ extension PoolState {
             throw refusal("template \"\(template)\" has a disk in it", "Delete the template: `ovm template rm \(template)`.")
         }
         // No server can do these jobs. They must not keep a lost repository in the pool.
-        for job in jobs { giveUp(job, "Repository \"\(repository.name)\" was removed from the pool before the task was done.", entry) }
+        for job in jobs { giveUp(job, "The task ended, because somebody removed repository \"\(repository.name)\".", entry) }
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         storage.change { $0.repositories[repository.id] = nil }
         note(

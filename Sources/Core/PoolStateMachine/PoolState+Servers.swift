@@ -16,7 +16,7 @@ extension PoolState {
 
     func activeServer(_ id: ServerID) throws(Refused) -> Server {
         guard let server = servers[id], !server.isRemoved else {
-            throw Refused(.serverNotFound, "The pool has no server with the number \(id). `ovm server ls` lists the servers.")
+            throw Refused(.serverNotFound, "The requested server is not in the pool. `ovm server ls` lists the servers.")
         }
         return server
     }
@@ -259,19 +259,19 @@ extension PoolState {
                 """)
         }
         if let stray = server.strays.first {
+            let advice = view.isHeard ? "Run `xl shutdown \(stray.domain)` on that server, then try again." : view.silenceAndCure
             throw Refused(
                 .serverInUse,
                 """
-                Server \(server.name) last reported that virtual machine \(machines[stray.machine]?.name.text ?? "?") runs there as the \
-                unmanaged domain \(stray.domain). \(view.isHeard ? "Shut that domain down, then remove the server." : view.silenceAndCure)
+                Server \(server.name) cannot be removed, because virtual machine \(machines[stray.machine]?.name.text ?? "?") runs there \
+                outside the pool's control, as domain \(stray.domain). \(advice)
                 """)
         }
         try requireNoImages(on: server)
         try requireNoMigrations(on: server)
         try requireNoJobs(on: server)
         guard activeServers.count > 1 else {
-            throw Refused(
-                .serverInUse, "Server \(server.name) is the only server of the pool. Add another server first: `ovm pool join`.")
+            throw Refused(.serverInUse, "The pool's only server cannot be removed. First run `ovm pool join` on a new server.")
         }
         // The pool does not wait for images that this server had to delete.
         leaveImages(to: id, "was removed from the pool", entry)
@@ -335,22 +335,24 @@ extension PoolState {
     }
 
     mutating func join(_ request: JoinRequest, _ entry: PoolEntry) throws(Refused) -> CommandResult {
+        let advice = "Create a new token on a server of the pool: `ovm pool token create`."
         guard let stored = tokens[request.token], !stored.isRevoked else {
-            throw Refused(.tokenNotFound, "The pool does not know this join token. Create a new one with `ovm pool token create`.")
+            throw Refused(.tokenNotFound, "The pool does not know this join token. \(advice)")
         }
         guard stored.token.secret == request.secret else {
-            throw Refused(.tokenSecretWrong, "The join token's secret is wrong. Copy the whole token, or create a new one.")
+            throw Refused(
+                .tokenSecretWrong,
+                "The join token's secret is wrong. Copy the whole token, or create a new one with `ovm pool token create`.")
         }
         guard stored.expiresAt > poolTime else {
-            throw Refused(.tokenExpired, "The join token has expired. Create a new one with `ovm pool token create`.")
+            throw Refused(.tokenExpired, "The join token has expired. \(advice)")
         }
         if let usedBy = stored.usedBy, let server = stored.server {
             guard usedBy == request.server.key else {
-                throw Refused(.tokenUsed, "The join token was used by another server. Create a new one for each server.")
+                throw Refused(.tokenUsed, "The join token was used by another server. \(advice)")
             }
             guard servers[server]?.isRemoved == false else {
-                throw Refused(
-                    .tokenUsed, "This server has already used the join token, and was later removed from the pool. Create a new token.")
+                throw Refused(.tokenUsed, "This server has already used the join token, and was later removed from the pool. \(advice)")
             }
             return .server(server)
         }
@@ -371,13 +373,13 @@ extension PoolState {
             throw Refused(
                 .serverNameTaken,
                 """
-                The pool already has a server named \(joiner.name). Join under another name, or remove the old server first: \
+                The pool already has a server named \(joiner.name). Choose another name with `--server-name`, or remove the old server: \
                 `ovm server remove \(joiner.name)`.
                 """)
         }
         if let taken = active.first(where: { $0.peerAddress == joiner.peerAddress || $0.queryAddress == joiner.queryAddress }) {
-            throw Refused(
-                .serverNameTaken, "Server \(taken.name) already uses one of the joining server's addresses. Join with other addresses.")
+            let (address, option) = taken.peerAddress == joiner.peerAddress ? (taken.peerAddress, "address") : (taken.queryAddress, "query")
+            throw Refused(.serverNameTaken, "Server \(taken.name) already uses \(address). Choose another address with `--\(option)`.")
         }
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
             throw Refused(
@@ -390,7 +392,7 @@ extension PoolState {
         for address in [joiner.peerAddress, joiner.queryAddress] {
             guard (3...PoolLimits.addressBytes).contains(address.utf8.count), address.utf8.allSatisfy({ $0 > 32 && $0 < 127 }) else {
                 throw Refused(
-                    .invalidValue, "The address \(address.prefix(64)) is not HOST:PORT. Enter an address that the other servers can reach.")
+                    .invalidValue, "The address \(address.prefix(64)) is invalid. Enter HOST:PORT in plain ASCII, without spaces.")
             }
         }
     }

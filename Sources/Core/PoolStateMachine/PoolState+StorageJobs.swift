@@ -129,7 +129,7 @@ extension PoolState {
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) has not finished storage task \(job.id). \
+            Server \(server.name) cannot be removed, because it has not finished storage task \(job.id). \
             \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.silenceAndCure)
             """)
     }
@@ -139,7 +139,7 @@ extension PoolState {
         for job in storageJobs(on: server) { assign(job) }
         guard servers[server]?.isRemoved == true else { return }
         for job in storageJobs.values.filter({ $0.onlyServer == server }).sorted(by: { $0.id < $1.id }) {
-            giveUp(job, "Server \(directory[server].name) was removed from the pool.", entry)
+            giveUp(job, "The task needs server \(directory[server].name), which was removed from the pool.", entry)
         }
     }
 
@@ -177,7 +177,7 @@ extension PoolState {
     func requireUnread(_ volume: Volume) throws(Refused) {
         guard let task = storage.content.jobs.reading(volume.id) else { return }
         throw Refused(
-            .volumeInUse, "Task \(task) is copying \(volume.mention). Wait until the task ends: `ovm task watch \(task)`.")
+            .volumeInUse, "Task \(task) is copying \(volume.mention). Try again when the task has ended: `ovm task watch \(task)`.")
     }
 
     // MARK: Cancelling

@@ -65,7 +65,7 @@ extension PoolState {
     /// Handles a later step of a job that has ended early.
     private mutating func leaveOut(_ subject: StorageJobSubject, because job: StorageJob, _ entry: PoolEntry) {
         guard case .make(let volume, _) = subject else { return }
-        dropUnlessUsed(volume, because: "Task \(job.id) ended before the creation began.", entry)
+        dropUnlessUsed(volume, because: "Task \(job.id) failed or was cancelled at an earlier step.", entry)
     }
 
     // MARK: Volumes
@@ -100,10 +100,11 @@ extension PoolState {
 
     private mutating func fail(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
         guard var volume = volumes[id] else { return }
+        let work = if case .deleting = volume.state { "deletion" } else { "creation" }
         volume.state = .failed(cause: cause)
         volume.reserved = .zero
         store(volume)
-        note(entry, volume, .volumeFailed, "\(volume.subject) is unusable after an error. \(cause)")
+        note(entry, volume, .volumeFailed, "\(volume.subject) is unusable, because its \(work) did not finish. \(cause)")
     }
 
     private mutating func deleted(_ id: VolumeID, _ entry: PoolEntry) {

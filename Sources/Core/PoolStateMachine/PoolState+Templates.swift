@@ -10,7 +10,7 @@ extension PoolState {
     }
 
     static func notFound(_ reference: TemplateReference) -> Refused {
-        let name = if case .named(let name) = reference { "template \"\(name)\"" } else { "template with this number" }
+        let name = if case .named(let name) = reference { "template \"\(name)\"" } else { "such template" }
         return Refused(.templateNotFound, "There is no \(name). `ovm template ls` lists the templates.")
     }
 
@@ -24,10 +24,9 @@ extension PoolState {
         else {
             throw Refused(
                 .invalidValue,
-                """
-                The configuration is longer than \(PoolLimits.configurationBytes) bytes, or the description is longer than \
-                \(PoolLimits.descriptionBytes) bytes. Shorten the text that is too long.
-                """)
+                definition.configuration.utf8.count > PoolLimits.configurationBytes
+                    ? "The configuration is longer than \(PoolLimits.configurationBytes) bytes. Make it shorter."
+                    : "The description is longer than \(PoolLimits.descriptionBytes) bytes. Make it shorter.")
         }
         guard !definition.volumes.isEmpty, definition.volumes.allSatisfy({ $0.kind == .templateDisk }) else {
             throw Refused(
@@ -86,7 +85,8 @@ extension PoolState {
             let name = template.name
             let news =
                 isApproved
-                ? "Template \"\(name)\" is now approved for all accounts." : "The approval of template \"\(name)\" was withdrawn."
+                ? "Template \"\(name)\" is now approved for use by all accounts."
+                : "Template \"\(name)\" is no longer approved for use by all accounts."
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:

@@ -30,9 +30,9 @@ extension PoolState {
         guard let expected = entry.expected else { return }
         let version = version(changedBy: entry.command)
         guard version != expected else { return }
-        let found = version.map { "the current version is \($0)" } ?? "the object does not exist or has no version number"
-        throw Refused(
-            .changedMeanwhile,
-            "The request expects version \(expected), but \(found). Check the current state, then repeat the change.")
+        let cause =
+            version.map { "The object has changed since you read it (version \(expected), now \($0))" }
+            ?? "The request expects version \(expected), but the object does not exist or has no version number"
+        throw Refused(.changedMeanwhile, "\(cause). Check the current state, then repeat the change.")
     }
 }

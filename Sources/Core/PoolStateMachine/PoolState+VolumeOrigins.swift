@@ -30,7 +30,7 @@ extension PoolState {
             return PlannedContent(origin: definition.origin, size: .zero, space: .zero)
         case .imported(let package, let member): return try imported(from: package, member, definition, entry)
         case .firstBoot(let settings):
-            try require(kind, among: [.iso], of: name, "used for a first boot")
+            try require(kind, among: [.iso], of: name, "used for first-boot settings")
             try settings.check()
             return PlannedContent(origin: definition.origin, size: Mebibytes(1), space: Mebibytes(1))
         case .adopted(let file):
@@ -44,14 +44,15 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). Choose the kind \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
+            \(kind.subject(name)) cannot be \(deed). In the request, set `kind` to \
+            \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
 
     /// The volume from which a request copies. The requester must be allowed to use it.
     private func original(_ reference: VolumeReference, _ entry: PoolEntry) throws(Refused) -> Volume {
         guard let volume = volume(reference), sight(of: entry.principal).sees(volume) else { throw Self.notFound(reference) }
-        guard mayUse(volume, isWritten: false, entry) else { throw Self.notAllowed(entry) }
+        guard mayUse(volume, isWritten: false, entry) else { throw Self.notAllowed(entry, without: .manager) }
         try requireReady(volume)
         return volume
     }
@@ -66,10 +67,10 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 original.kind == .package
-                    ? "\(original.subject) cannot be copied. Use `ovm disk import` instead."
+                    ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). Choose an original of the same kind as the \
-                    copy.
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). Choose \
+                    \(definition.kind.nounWithArticle) to copy from.
                     """)
         }
         let wanted = size ?? original.size
@@ -174,13 +175,13 @@ extension FirstBoot {
                 """)
         }
         let addresses = [address, gateway].compactMap { $0 } + nameServers
-        guard nameServers.count <= PoolLimits.nameServers, addresses.allSatisfy(\.isAddress) else {
-            throw Refused(
-                .invalidValue,
-                """
-                The network settings for the first boot are invalid. Write the guest's address like 10.0.0.7/24. Write the gateway and \
-                each name server like 10.0.0.1. Use at most \(PoolLimits.nameServers) name servers.
-                """)
+        guard nameServers.count <= PoolLimits.nameServers else {
+            throw Refused(.invalidValue, "The first boot has too many name servers. Enter at most \(PoolLimits.nameServers).")
+        }
+        if let wrong = addresses.first(where: { !$0.isAddress }) {
+            let what = wrong == address ? "The guest's address" : wrong == gateway ? "The gateway" : "A name server"
+            let example = wrong == address ? "10.0.0.7/24" : "10.0.0.1"
+            throw Refused(.invalidValue, "\(what) for the first boot is invalid. Enter an IP address such as \(example).")
         }
     }
 }

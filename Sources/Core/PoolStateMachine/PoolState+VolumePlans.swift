@@ -111,7 +111,7 @@ extension PoolState {
                 .storageFull,
                 """
                 Repository "\(repository.name)" has \(space.free) free\(reserved). This request needs \(amount). Delete disks or ISO files \
-                there, or choose another repository: `ovm storage ls`.
+                there to free space. `ovm storage ls` shows the free space of all repositories.
                 """)
         }
     }
@@ -135,8 +135,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The size of "\(name)" must be from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB, but the request has \
-                \(size). Choose a size in this range.
+                The size of "\(name)" is too \(size > .zero ? "large" : "small"). Choose a size from 1 MiB to \
+                \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
                 """)
         }
     }

@@ -40,7 +40,8 @@ extension PoolState {
         let users = machines(having: volume).compactMap { machines[$0] }
         if !users.isEmpty {
             guard let machine = users.first(where: sight.sees) else {
-                return ("another user's virtual machine uses it", "Ask a manager to detach the \(volume.kind.noun) first.")
+                let action = volume.kind == .iso ? "eject the CD" : "detach the disk"
+                return ("another user's virtual machine uses it", "Ask a manager to \(action) first.")
             }
             let cure =
                 volume.kind == .iso
@@ -57,9 +58,8 @@ extension PoolState {
     }
 
     static func notFound(_ reference: VolumeReference) -> Refused {
-        let name = if case .named(let name) = reference { "\"\(name)\"" } else { "with this number" }
-        return Refused(
-            .volumeNotFound, "There is no disk or ISO file \(name). `ovm disk ls` and `ovm iso ls` list the disks and ISO files.")
+        let name = if case .named(let name) = reference { "no disk or ISO file \"\(name)\"" } else { "no such disk or ISO file" }
+        return Refused(.volumeNotFound, "There is \(name). `ovm disk ls` and `ovm iso ls` list the disks and ISO files.")
     }
 
     // MARK: Creating
@@ -143,12 +143,12 @@ extension PoolState {
                 """)
         }
         guard volume.kind != .disk, !volume.isFirstBoot else {
+            let reason = volume.isFirstBoot ? "holds the first-boot settings of one virtual machine" : "is a virtual machine disk"
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved, because it \
-                \(volume.isFirstBoot ? "holds first-boot settings" : "is a virtual machine disk"). Approve only ISO files, uploaded disk \
-                images, OVA files and templates.
+                \(volume.subject) cannot be approved, because it \(reason). To share a virtual machine with all accounts, create a \
+                template from it and approve the template.
                 """)
         }
         if isApproved { try requireReady(volume) }
@@ -158,7 +158,8 @@ extension PoolState {
         store(changed)
         let news =
             isApproved
-            ? "\(volume.subject) is now approved for all accounts." : "The approval of \(volume.mention) was withdrawn."
+            ? "\(volume.subject) is now approved for use by all accounts."
+            : "\(volume.subject) is no longer approved for use by all accounts."
         note(entry, volume, .volumeChanged, news)
     }
 
@@ -204,12 +205,12 @@ extension PoolState {
         case .making(let job), .resizing(let job), .deleting(let job):
             throw Refused(
                 .volumeStateForbids, "Task \(job) is working on \(volume.mention). Wait until the task ends: `ovm task watch \(job)`.")
-        case .failed(let cause):
+        case .failed:
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) is unusable after an error. \(cause) Delete the \(volume.kind.noun): \
-                `ovm \(volume.kind.command) rm \(volume.name)`.
+                \(volume.subject) is unusable after an error. `ovm \(volume.kind.command) show \(volume.name)` shows the error. \
+                Delete the \(volume.kind.noun): `ovm \(volume.kind.command) rm \(volume.name)`.
                 """)
         }
     }

@@ -120,7 +120,7 @@ extension PoolAPI {
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
             .gone, cause: "Your change succeeded (log index \(index)), but someone deleted the changed object afterwards.",
-            cure: "To see who deleted the object, read the events after index \(index).")
+            cure: "To see who deleted the object, send GET /v1/events?since=\(index).")
     }
 
     /// Returns the client's idempotency key with a digest of method, path and body; nil without a key.

@@ -173,7 +173,7 @@ package final class PoolAPI: Sendable {
 
     static func noMaster(_ cause: String) -> APIRefusal {
         var refusal = APIRefusal(
-            .noMaster, cause: "The pool is not available. \(SentenceText.of(cause))",
+            .noMaster, cause: "The request cannot be handled at the moment. \(SentenceText.of(cause))",
             cure: "Try again, or use another server. If no server works, check that more than half of the agents are running: "
                 + "`systemctl status ovm-agent`.")
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds

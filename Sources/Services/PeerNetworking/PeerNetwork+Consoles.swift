@@ -15,7 +15,7 @@ extension PeerNetwork: ConsoleGateway {
             throw .lost(cause: "This agent does not know the address of server \(server), which runs the virtual machine.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw .lost(cause: "The address \(peer.address) of server \(peer.name) is not HOST:PORT.")
+            throw .lost(cause: "Server \(peer.name) has the invalid address \(peer.address). The form must be HOST:PORT.")
         }
         let loop = configuration.consoleLoops.next()
         let call = PeerConsoleCall(

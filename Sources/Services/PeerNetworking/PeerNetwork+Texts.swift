@@ -37,7 +37,7 @@ extension PeerNetwork {
     static func explain(_ failure: String, _ error: any Error) -> String {
         if let first = (error as? NIOConnectionError)?.connectionErrors.first { return explain(failure, first.error) }
         switch error {
-        case TLSError.truncated: return "\(failure). Check that the other server is still running."
+        case TLSError.truncated: return "\(failure). Check the servers with `ovm server ls`."
         case is TLSError, is PeerRefusal, is NIOConnectionError, ChannelError.connectTimeout:
             return "\(failure). \(sentence(describe(error)))"
         default: return "\(failure): \(describe(error))."
@@ -45,5 +45,7 @@ extension PeerNetwork {
     }
 
     /// Makes a sentence of a cause that has no capital letter and no full stop.
-    static func sentence(_ cause: String) -> String { "\(cause.prefix(1).uppercased())\(cause.dropFirst())." }
+    static func sentence(_ cause: String) -> String {
+        "\(cause.prefix(1).uppercased())\(cause.dropFirst())\(cause.hasSuffix(".") ? "" : ".")"
+    }
 }

@@ -41,13 +41,14 @@ struct TransferBoard {
 extension PeerNetwork: TransferPort {
     package func openTransfer(_ transfer: DomainTransfer) async throws(TransferFailure) -> any TransferStream {
         guard !isClosing, let peer = peers[transfer.peer] else {
-            throw TransferFailure("The source server does not know the address of the target server.")
+            throw TransferFailure("The source server does not know the address of the target server. Check `ovm server ls`.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw TransferFailure("The address \(peer.address) of server \(peer.name) is not HOST:PORT.")
+            throw TransferFailure("Server \(peer.name) has the invalid address \(peer.address). The form must be HOST:PORT.")
         }
         guard board.sending < configuration.limits.transfers else {
-            throw TransferFailure("The source server has reached its limit of \(configuration.limits.transfers) outgoing migrations.")
+            throw TransferFailure(
+                "The source server has reached its limit of \(configuration.limits.transfers) outgoing migrations. Try again later.")
         }
         board.sending += 1
         let loop = configuration.consoleLoops.next()
@@ -83,7 +84,7 @@ extension PeerNetwork: TransferPort {
         // The other end has a shorter time limit and reports the reason.
         let patience = TimeAmount.nanoseconds((limits.transferMeeting + limits.introduction).wholeNanoseconds)
         let timer = channel.eventLoop.scheduleTask(in: patience) {
-            stream.close(TransferFailure("Target server \(peer.name) did not answer in time."))
+            stream.close(TransferFailure("Target server \(peer.name) did not answer in time. Check its agent and the network."))
         }
         defer { timer.cancel() }
         do {
@@ -123,7 +124,9 @@ extension PeerNetwork: TransferPort {
     package func awaitTransfer(_ transfer: DomainTransfer) async throws(TransferFailure) -> any TransferStream {
         let attempt = TransferAttempt(machine: transfer.machine, epoch: transfer.epoch)
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
-        guard board.awaited[attempt] == nil else { throw TransferFailure("The target server is already waiting for this migration.") }
+        guard board.awaited[attempt] == nil else {
+            throw TransferFailure("The target server was asked twice to receive the virtual machine. Try again.")
+        }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
         let met = eventLoop.makePromise(of: PeerTransferStream.self)

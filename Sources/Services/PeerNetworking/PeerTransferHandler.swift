@@ -217,7 +217,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         isClosing = true
         guard let context else { return }
-        sayEnd(failure ?? TransferFailure("The connection was closed."))
+        sayEnd(failure ?? TransferFailure("Its agent closed the connection and gave no reason."))
         timer?.cancel()
         let channel = context.channel
         // The other end must not keep the connection open by not reading.
@@ -230,7 +230,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
     // MARK: Within
 
     var stopping: TransferFailure { TransferFailure("The \(isSender ? "source" : "target") server's agent is stopping.") }
-    private var over: TransferFailure { TransferFailure("The connection to \(lower(other)) is already closed.") }
+    private var over: TransferFailure { TransferFailure("The connection to \(lower(other)) was closed too early.") }
     private var broken: TransferFailure { TransferFailure("The connection to \(lower(other)) was lost.") }
 
     private var failure: TransferFailure? {

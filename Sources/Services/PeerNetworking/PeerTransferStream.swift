@@ -14,7 +14,7 @@ final class PeerTransferStream: TransferStream {
         self.handler = NIOLoopBound(handler, eventLoop: eventLoop)
     }
 
-    deinit { close(TransferFailure("The agent closed the transfer before it was complete.")) }
+    deinit { close(TransferFailure("Its agent closed the connection too early.")) }
 
     /// Answers the request, so that the other end starts to send.
     func accept() {

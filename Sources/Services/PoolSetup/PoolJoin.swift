@@ -48,7 +48,8 @@ package struct PoolJoin: Sendable {
         let grace: Int64 = 30_000
         guard self.token.expiresAt.milliseconds + grace > Self.now.milliseconds else {
             throw .invalid(
-                cause: "The join token expired at \(self.token.expiresAt).", cure: "Create a new one with `ovm pool token create`.")
+                cause: "The join token expired at \(self.token.expiresAt).",
+                cure: "Create a new token on a server of the pool: `ovm pool token create`.")
         }
     }
 

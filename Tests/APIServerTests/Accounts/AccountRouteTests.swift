@@ -47,7 +47,8 @@ struct AccountRouteTests {
         #expect(account.role == "manager" && account.groups == ["shop"] && account.expiresAt != nil)
         #expect(try permanent.document(AccountDocument.self).expiresAt == nil)
         #expect(try permanent.document(AccountDocument.self).groups == [])
-        #expect(try await scene.send("PATCH", "/v1/accounts/ulla", #"{"addGroups": ["shpo"]}"#).problem?.detail.contains("shop?") == true)
+        let mistyped = try await scene.send("PATCH", "/v1/accounts/ulla", #"{"addGroups": ["shpo"]}"#)
+        #expect(mistyped.problem?.detail.contains(#""shop"?"#) == true)
         #expect(try await scene.send("PATCH", "/v1/accounts/admin", #"{"isLocked": true}"#).status == 409)
     }
 

@@ -54,8 +54,8 @@ struct MigrationRouteTests {
 
         #expect(hindered.status == 409 && hindered.problem?.servers?.map(\.refusal?.type) == ["runs-there", "in-maintenance"])
         #expect(
-            there.status == 409 && there.problem?.detail.contains("alpha: that server already runs the machine") == true, "\(there.text)")
+            there.status == 409 && there.problem?.detail.contains("That server already runs the machine") == true, "\(there.text)")
         #expect([nobody.status, fast.status, unknown.status, off.status] == [404, 400, 404, 409], "\(fast.text)")
-        #expect(off.problem?.detail.contains("is PoweredOff, so it cannot migrate") == true)
+        #expect(off.problem?.detail.contains("cannot migrate, because its status is PoweredOff") == true)
     }
 }

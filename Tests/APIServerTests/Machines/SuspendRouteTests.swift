@@ -34,8 +34,8 @@ struct SuspendRouteTests {
         #expect(try resumed.document(TaskBegunDocument.self).task.kind == "resume")
         #expect(resting.status == "Suspended" && resting.image == image && resting.operations == ["resume", "stop"])
         #expect(
-            start.problem?.cure
-                == "Resume it (`ovm vm resume web01`), or discard the saved memory (`ovm vm stop web01 --force`).")
+            start.problem?.cure.hasSuffix(
+                "Resume it (`ovm vm resume web01`), or discard the saved memory (`ovm vm stop web01 --force`).") == true)
         #expect(resuming.status == "Resuming" && resuming.image == image)
     }
 }

@@ -53,7 +53,7 @@ extension VolumeError {
         let reason = isKnown ? String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self) : "error \(code)"
         guard code != ENOSPC, code != EDQUOT else {
             let cure = place.map { "Free some space in \($0)" } ?? "Delete unused disks or ISO files"
-            return VolumeError(.full, "The server cannot \(action), because the storage is full. \(cure), then try again.")
+            return VolumeError(.full, "The server cannot \(action), because no space is left. \(cure), then try again.")
         }
         return VolumeError(.other, "The server cannot \(action): \(reason). Check \(place ?? "the storage"), then try again.")
     }

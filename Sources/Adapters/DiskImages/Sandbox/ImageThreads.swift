@@ -22,7 +22,7 @@ struct ImageThreads: Sendable {
         }
         guard isAccepted else {
             throw VolumeError(
-                .other, "The server is busy with too many disk images. Wait for a task to finish (`ovm task ls`), then try again.")
+                .other, "Too many disk images are being read at once. Wait for a task to finish (`ovm task ls`), then try again.")
         }
         let end = await withTaskCancellationHandler {
             await outcome.wait()

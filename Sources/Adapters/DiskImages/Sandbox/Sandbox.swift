@@ -96,8 +96,14 @@ struct Sandbox: Sendable {
         let line = end.errors.split(whereSeparator: \.isNewline).first ?? "exit status \(end.status)"
         // QEMU names its whole address of the file before the reason.
         let text = line.firstRange(of: "}': ").map { line[$0.upperBound...] } ?? line.trimmingPrefix("\(name): ")
-        guard name == "qemu-img", !end.errors.isEmpty else {
-            throw VolumeError(.other, "The program \(name) failed on the server: \(PlainText.shown(text)). Try again.")
+        // A message of bubblewrap is about the server, not about the file.
+        guard name == "qemu-img", !end.errors.isEmpty, !line.hasPrefix("bwrap: ") else {
+            throw VolumeError(
+                .other,
+                """
+                The program \(name) failed on the server with the error "\(PlainText.shown(text))". Look for the cause in the \
+                server's log (`journalctl -e`), then try again.
+                """)
         }
         throw VolumeError(
             .other, "\(name) refused the file: \(PlainText.shown(text)). Check the file on your computer, then upload it again.")

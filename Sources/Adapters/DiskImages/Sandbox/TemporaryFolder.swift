@@ -3,6 +3,8 @@ import Glibc
 
 /// A private folder with a few small files. It exists as long as this object.
 package final class TemporaryFolder: Sendable {
+    private static let place = "the server's temporary folder"
+
     package let path: String
     private let names: [String]
 
@@ -14,7 +16,7 @@ package final class TemporaryFolder: Sendable {
         let folder = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
         // mkdtemp replaces the letters X with the random part of the name.
         var template = Array("\(folder)/ovm-XXXXXX".utf8CString)
-        guard mkdtemp(&template) != nil else { throw .system("create a folder in \(folder)", errno, check: "its temporary folder") }
+        guard mkdtemp(&template) != nil else { throw .system("create a folder in \(folder)", errno, check: Self.place) }
         path = String(decoding: template.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
         for (name, text) in files { try write(text, to: "\(path)/\(name)") }
     }
@@ -26,11 +28,11 @@ package final class TemporaryFolder: Sendable {
 
     private func write(_ text: String, to path: String) throws(VolumeError) {
         let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard file >= 0 else { throw .system("create \(path)", errno, check: "its temporary folder") }
+        guard file >= 0 else { throw .system("create \(path)", errno, check: Self.place) }
         defer { close(file) }
         let bytes = Array(text.utf8)
         // A file of a few kibibytes is written at once.
         let count = Glibc.write(file, bytes, bytes.count)
-        guard count == bytes.count else { throw .system("write \(path)", count < 0 ? errno : ENOSPC, check: "its temporary folder") }
+        guard count == bytes.count else { throw .system("write \(path)", count < 0 ? errno : ENOSPC, check: Self.place) }
     }
 }

@@ -56,7 +56,8 @@ struct FolderEngine: FileEngine {
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
         try HostFolders.requireStorage(place.location)
         guard let root = try OpenFolder.open(place.location) else {
-            throw .other("The server has no folder \(place.location). Create the folder or mount the storage, then try again.")
+            throw .other(
+                "The server that ran the task has no folder \(place.location). Create the folder or mount the storage, then try again.")
         }
         if let identity = try Self.identity(of: root) { return identity }
         let draft = "\(RepositoryMarker.name)-\(attempt.job)"

@@ -74,7 +74,8 @@ struct ThinPoolEngine: StorageEngine {
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
         guard let pool = try thinPool() else {
             throw .other(
-                "The server has no thin pool \(place.location). Create it with `lvcreate --type thin-pool`, then try again.")
+                "The server that ran the task has no thin pool \(place.location). "
+                    + "Create it with `lvcreate --type thin-pool`, then try again.")
         }
         if let identity = identity(of: pool) { return identity }
         try lvm.run(["lvchange", "--addtag", "\(Self.identityTag)\(place.identity)", place.location], to: "tag \(place.location)")

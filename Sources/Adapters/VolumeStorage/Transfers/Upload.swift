@@ -123,7 +123,9 @@ final class Upload: Sendable {
         case .success(let result): try result.get()
         case .failure(.cancelled), .failure(.refused): throw .cancelled
         case .failure(.timedOut):
-            throw .other("The upload failed, because no data arrived for \(pause.components.seconds) s. Upload the file again.")
+            let seconds = pause.components.seconds
+            let time = seconds >= 7_200 ? "\(seconds / 3_600) hours" : "\(seconds) s"
+            throw .other("The upload failed, because no data arrived for \(time). Upload the file again.")
         }
     }
 

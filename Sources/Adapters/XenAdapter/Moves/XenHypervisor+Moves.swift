@@ -54,7 +54,9 @@ extension XenHypervisor {
         _ domain: UInt32, _ transfer: DomainTransfer, to descriptor: Int32, _ what: String, _ context: XenContext
     ) throws(XenFailure) {
         try requireOwnership(of: domain, what, context)
-        guard try !isSuspended(domain, what, context) else { throw XenFailure(what, reason: "The guest is already suspended.") }
+        guard try !isSuspended(domain, what, context) else {
+            throw XenFailure(what, reason: "An earlier suspend or migration has left the guest suspended.")
+        }
         // Write this mark before the guest is suspended. If the agent ended in between, the guest would show as paused and nobody would
         // resume it. The mark stays after a failure: the guest may still suspend itself after libxl has stopped waiting.
         try XenStore(library).write("\(transfer.epoch)", to: "/local/domain/\(domain)/\(OwnershipRecord.sendNode)")

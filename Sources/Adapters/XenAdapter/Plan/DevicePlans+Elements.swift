@@ -18,7 +18,7 @@ extension InterfacePlan {
     package init(element: String) throws(XenRefusal) {
         let read = try XenRefusal.reading(element) { (text) throws(DomainConfigurationError) in try DeviceElement.interface(text) }
         guard read.mac != nil else {
-            throw XenRefusal(cause: "The interface has no MAC address.", cure: "Add `mac=ADDRESS` to its settings.")
+            throw XenRefusal(cause: "The key `mac` is missing in the interface's settings.", cure: "Add `mac=ADDRESS`.")
         }
         var settings = DomainSettings(name: "device")
         settings.interfaces = [read]

@@ -39,7 +39,7 @@ package struct CoreDumpFolder: Sendable {
             throw FileFailure(
                 reason: """
                     The file system of \(path) has \(free >> 20) MiB free, but the dump needs \(needed >> 20) MiB plus a reserve of \
-                    \(Self.reserve >> 20) MiB.
+                    \(Self.reserve >> 20) MiB. Free some space there for later dumps.
                     """)
         }
         let stem = "\(path)/\(name)-\(Self.stamp(time))"

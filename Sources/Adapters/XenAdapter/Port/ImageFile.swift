@@ -43,7 +43,7 @@ package struct ImageFile: Hashable, Sendable {
             throw FileFailure(
                 reason: """
                     The folder \(folder) has \(free >> 20) MiB free, but the guest's memory needs \(needed >> 20) MiB plus a reserve of \
-                    \(Self.reserve >> 20) MiB.
+                    \(Self.reserve >> 20) MiB. Free some space there, then try again.
                     """)
         }
         try file.write(body)

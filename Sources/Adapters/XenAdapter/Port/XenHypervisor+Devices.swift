@@ -43,7 +43,7 @@ extension XenHypervisor {
         let disks = try DiskList(of: domain, what, context, library)
         if let present = disks.position(of: plan.device), let list = disks.list {
             guard disks.isOf(plan.path, present), disks.isWritable(present) == plan.isWritable else {
-                throw XenFailure(what, reason: "The domain already has a different disk as \(plan.device).")
+                throw XenFailure(what, reason: "Another disk is already attached as \(plan.device). Choose another device name.")
             }
             // A disk served by qemu has no script.
             guard list[present].backend == LIBXL_DISK_BACKEND_PHY else { return }
@@ -179,7 +179,7 @@ private enum DeviceListing {
     /// libxl returns no list for a domain without such devices, and also after an error. An error must not look like a detached device.
     static func requireNone(_ kind: String, of domain: UInt32, _ what: String, _ library: XenLibrary) throws(XenFailure) {
         guard try XenStore(library).names(below: "/libxl/\(domain)/device/\(kind)").isEmpty else {
-            throw XenFailure(what, reason: "Xen did not list the devices of the domain.")
+            throw XenFailure(what, reason: "The list of the machine's devices could not be read. Try again.")
         }
     }
 }

@@ -26,7 +26,7 @@ extension XenHypervisor {
                 do throws(FileFailure) { return try file.syncName() } catch { throw XenFailure(what, reason: error.reason) }
             }
             try unsuspend(domain, what, context)
-            throw XenFailure(what, reason: "The agent stopped during the suspend, so the guest was resumed.")
+            throw XenFailure(what, reason: "The agent stopped during the suspend. The guest is running again. Repeat the suspend.")
         }
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)
@@ -92,8 +92,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause). If the image is lost, discard the saved memory: \
-                    `ovm vm stop NAME --force`.
+                    The memory image \(file.path) \(cause). If you cannot get the image back, power the machine off with \
+                    `ovm vm stop NAME --force`, then start it. The guest loses its unsaved data.
                     """)
         }
         defer { close(descriptor) }
@@ -120,7 +120,7 @@ extension XenHypervisor {
         let store = try XenStore(library)
         guard let path = imagePath(of: domain, store) else { return }
         guard access(path, F_OK) == 0 else {
-            throw XenFailure(what, reason: "The memory image \(path) of the domain is missing.")
+            throw XenFailure(what, reason: "The memory image \(path) disappeared during the resume. Check the storage.")
         }
         try remove(path, what)
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.imageNode)")

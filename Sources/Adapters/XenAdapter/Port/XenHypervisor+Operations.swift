@@ -46,7 +46,7 @@ extension XenHypervisor {
         let uuid = Self.uuid(of: info)
         library.libxl.libxl_dominfo_dispose(&info)
         guard ownership(of: domain, uuid, try XenStore(library)) != nil else {
-            throw XenFailure(what, reason: "The domain does not belong to the pool, and ovm changes only the pool's domains.")
+            throw XenFailure(what, reason: "The domain is unmanaged, so ovm does not change it. Check it on its server with `xl list`.")
         }
         return uuid
     }
@@ -54,7 +54,7 @@ extension XenHypervisor {
     /// Rejects an incomplete domain, which lacks devices or memory. It remains if an agent ended while it built the domain.
     private func requireWhole(_ domain: UInt32, _ what: String) throws(XenFailure) {
         guard try XenStore(library).bytes("/local/domain/\(domain)/\(OwnershipRecord.builtNode)", longest: 1) != nil else {
-            throw XenFailure(what, reason: "An earlier start was interrupted and left an incomplete domain.")
+            throw XenFailure(what, reason: "The domain is incomplete, because an earlier start was interrupted.")
         }
     }
 
@@ -156,7 +156,12 @@ extension XenHypervisor {
             try context.require(library.libxl.libxl_get_free_memory(context.handle, &free), what)
             if free >= needed { return }
             guard ContinuousClock.now < deadline else {
-                throw XenFailure(what, reason: "The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free.")
+                throw XenFailure(
+                    what,
+                    reason: """
+                        The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. Free some memory on that \
+                        server, or choose another server.
+                        """)
             }
             usleep(200_000)
         }

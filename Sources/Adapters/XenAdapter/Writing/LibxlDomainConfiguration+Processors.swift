@@ -35,8 +35,8 @@ extension LibxlDomainConfiguration {
             let processors = selection.processors(of: topology)
             guard !processors.isEmpty else {
                 throw XenRefusal(
-                    cause: "The key `\(key)` selects none of the \(topology.nodes.count) CPUs of this server.",
-                    cure: "Correct `\(key)`, or start the machine on a server that has these CPUs.")
+                    cause: "The key `\(key)` selects none of the \(topology.nodes.count) CPUs of the chosen server.",
+                    cure: "Correct `\(key)`, or choose a server that has the selected CPUs.")
             }
             chosen.append(processors)
         }

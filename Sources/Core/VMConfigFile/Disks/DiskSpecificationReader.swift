@@ -98,7 +98,7 @@ struct DiskSpecificationReader {
         case "discard" where value == "1" || value == "0": setDiscard(value == "1")
         default:
             let isKnown = key.hasPrefix("colo-") || ["active-disk", "hidden-disk", "grant_usage"].contains(key)
-            if !isKnown { note("The disk parameter \(DisplayText.quoted(key)) is unknown. It is kept, but xl may refuse it.") }
+            if !isKnown { note("The disk parameter \(DisplayText.quoted(key)) is unknown. ovm ignores it, and xl may refuse it.") }
             disk.others.append(DeviceParameter(key: key, value: String(value)))
         }
     }
@@ -118,7 +118,7 @@ struct DiskSpecificationReader {
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else if isFree(.virtualDevice) && Self.looksLikeDevice(value) {
-                note("The disk has no format, so raw is used. For xl, write TARGET,raw,VDEV,ACCESS.")
+                note("The disk has no format, so raw is used. For xl, write raw after the path, as in /OVS/a.img,raw,xvda,w.")
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else {
@@ -137,7 +137,7 @@ struct DiskSpecificationReader {
             placed.insert(.access)
             try setAccess(value)
         } else if hasPrefix && !given.contains(.backend) {
-            note("The parameter \(DisplayText.quoted(value)) is read as the backend domain, as in xm. For xl, write backend= before it.")
+            note("ovm reads \(DisplayText.quoted(value)) as the disk's backend domain, as xm does. For xl, write backend=DOMAIN.")
             disk.backendDomain = try once(.backend, nil, value)
         } else {
             throw refusal(

@@ -100,12 +100,13 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "That device would make the vm.cfg invalid. \(error.cause)", cure: error.cure)
+                kind: .malformed, cause: "That device would make the vm.cfg too large or invalid.",
+                cure: "Detach unused devices, or shorten the device's description.")
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
             throw DeviceEditRefusal(
                 kind: .malformed, cause: "That device cannot be written to the vm.cfg without changing its meaning.",
-                cure: "Describe the device in a simpler way.")
+                cure: "Remove unusual characters and options from the device's description.")
         }
     }
 }

@@ -45,7 +45,7 @@ struct InterfaceSpecificationReader {
             noteSecond("trusted")
             interface.isTrusted = flag == "trusted"
         default:
-            note("The interface parameter \(DisplayText.quoted(flag)) has no value. It is kept, but xl expects key=value.")
+            note("The interface parameter \(DisplayText.quoted(flag)) has no effect. Write key=value, such as bridge=xenbr0.")
             interface.others.append(DeviceParameter(key: flag, value: nil))
         }
     }
@@ -72,7 +72,7 @@ struct InterfaceSpecificationReader {
         case "vlan": interface.vlan = try vlan(value)
         case "trusted": interface.isTrusted = try number(key, value, 0...1) == 1
         default:
-            note("The interface parameter \(DisplayText.quoted(key)) is unknown. It is kept.")
+            note("The interface parameter \(DisplayText.quoted(key)) is unknown, so ovm ignores it. Check the spelling.")
             interface.others.append(DeviceParameter(key: key, value: value))
         }
     }

@@ -81,6 +81,6 @@ extension ConfigurationParser {
     private func refuseEscape(at position: SourcePosition) -> DomainConfigurationError {
         refusal(
             at: position, cause: "The escape sequence is not valid.",
-            cure: "Write \\xHH, \\OOO or \\uHHHH with all digits. The zero byte is not allowed.")
+            cure: "Write a complete character code other than zero, such as \\x41, \\101 or \\u0041. For a backslash, write \\\\.")
     }
 }

@@ -13,7 +13,7 @@ struct AgentRunCommand: AsyncParsableCommand {
         discussion: """
             Virtual machines keep running when the agent stops. When the agent starts again, it resumes managing them.
 
-            After the server boots, the agent waits up to 5 minutes for Xen to become ready.
+            After the server boots, the agent waits up to 5 minutes for Xen. If Xen is still not ready, the agent stops with exit status 1.
 
             Exit status 0: the agent stopped normally.
             Exit status 1: an error stopped the agent. The last line of the output shows the error. Fix the cause before you restart the \
@@ -45,7 +45,7 @@ struct AgentRunCommand: AsyncParsableCommand {
         ProcessSettings.disableCoreDumps()
         ProcessSettings.raiseFileLimit()
         guard let level = Logger.Level(rawValue: logLevel) else {
-            throw ValidationError("There is no log level \(logLevel). Use trace, debug, info, notice, warning, error or critical.")
+            throw ValidationError("There is no log level \"\(logLevel)\". Use trace, debug, info, notice, warning, error or critical.")
         }
         let pages = try findPages()
         LoggingSystem.bootstrap { AgentLogHandler(label: $0, level: level) }

@@ -31,7 +31,7 @@ struct ServerOptions: ParsableArguments {
         name: .customLong("storage-root"),
         help: ArgumentHelp(
             "A storage root: a folder in which virtual disks are allowed. Repeatable (default: /OVS, /dev and /srv).",
-            discussion: "A repository (see `ovm storage add`) can be outside the storage roots.",
+            discussion: "Repositories (see `ovm storage add`) do not need a storage root.",
             valueName: "folder"),
         completion: .directory)
     var storageRoots: [String] = []

@@ -30,7 +30,7 @@ struct PoolDemoCommand: AsyncParsableCommand {
     @Flag(help: "Exit after the demonstration, with status 0 if every step succeeded.")
     var once = false
 
-    @Flag(help: "Leave the pool running in the background. Its pool file is pool.json in the --dir folder.")
+    @Flag(help: "Leave the pool running in the background. To use it, set OVM_POOL to the file pool.json in the --dir folder.")
     var detach = false
 
     @Flag(help: "Stop the pool that --detach has left running.")
@@ -75,7 +75,7 @@ struct PoolDemoCommand: AsyncParsableCommand {
                 _ = try await group.next()
             } catch {
                 // The present step failed because of the interruption.
-                throw DemoError("The demonstration was interrupted, and its processes were stopped. Run the command again.")
+                throw DemoError("The demonstration was interrupted, and its processes were stopped. To start over, run the command again.")
             }
         }
     }

@@ -28,7 +28,7 @@ struct PoolJoinCommand: AsyncParsableCommand {
     @Argument(help: "The join token (default: prompt for it). Other users can see a token on the command line with `ps`.")
     var token: String?
 
-    @Option(help: ArgumentHelp("A file with the token; - for standard input.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("A file with the token. Use - to read standard input.", valueName: "file"), completion: .file())
     var tokenFile: String?
 
     @OptionGroup var server: ServerOptions

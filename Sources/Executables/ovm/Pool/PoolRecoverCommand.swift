@@ -15,10 +15,10 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             A pool needs more than half of its voting servers (the servers that elect the master). Use this command only if too few are \
             left and the lost servers will never return. Any changes that were stored only on the lost servers are gone.
 
-            1. Stop the agent on each surviving server.
+            1. Stop the agent on each surviving server: `systemctl disable --now ovm-agent`.
 
             2. Find the surviving server with the newest data. On each surviving server, run `ovm pool recover`. At the prompt, press \
-            Enter without typing a name. The command changes nothing, and prints two numbers: term and index.
+            Enter to cancel. The command changes nothing, but prints two numbers: term and index.
 
             3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
 
@@ -32,7 +32,6 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             To add a removed server again, boot it and move its old data aside: `mv /var/lib/ovm /var/lib/ovm.old`. Then run `ovm pool \
             join` there.
 
-              systemctl disable --now ovm-agent
               ovm pool recover --reason "fire in room 2"
               ovm pool recover --yes hospital    # no prompt; the pool is named hospital
             """)

@@ -12,8 +12,8 @@ struct SimulateCommand: AsyncParsableCommand {
             that no virtual machine runs on two servers at once.
 
             The simulated faults include lost and late messages, crashes, power failures, network partitions, hypervisor errors, wrong \
-            clocks and disk failures. The simulation also starts some virtual machines outside the pool's control. Simulated clients \
-            create, clone, resize and delete disks on shared storage.
+            clocks and disk failures. The simulation also starts virtual machines directly on a server, as `xl create` would. Simulated \
+            clients create, clone, resize and delete disks on shared storage.
 
             Each seed gives one reproducible run. If a guarantee is broken, the command stops with exit status 1, and prints the command \
             that repeats the run.

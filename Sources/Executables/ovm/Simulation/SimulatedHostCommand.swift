@@ -9,8 +9,8 @@ struct SimulatedHostCommand: AsyncParsableCommand {
         commandName: "simulated-host",
         abstract: "Run a simulated Xen host.",
         discussion: """
-            This process takes the place of Xen for an agent that was set up with --hypervisor simulated. The agent and this process must \
-            use the same data directory.
+            This process takes the place of Xen for one agent. Set up that agent with `ovm pool bootstrap --hypervisor simulated` or `ovm \
+            pool join --hypervisor simulated`. The agent and this process must use the same data directory.
 
             Stopping this process is like a power failure: all virtual machines stop. Starting the process again is like booting the host.
 

@@ -41,7 +41,7 @@ struct Attempts {
         switch problem.kind {
         case .noMaster:
             masterless.append(address)
-            causes.append("Server \(address) reports: \(Self.cause(of: problem, after: "The pool is not available. "))")
+            causes.append("Server \(address) reports: \(Self.cause(of: problem, after: "The request cannot be handled at the moment. "))")
             pause = Self.retryAfter(response.headers)
             return nil
         case .outcomeUnknown:

@@ -31,21 +31,22 @@ actor PasswordDesk {
     ///
     /// - Throws: a refusal if the password is too short or too long, or if too many requests wait already.
     nonisolated func record(of password: String) async throws(APIRefusal) -> PasswordRecord {
-        guard PasswordRule.accepts(password) else { throw Self.badLength }
+        guard PasswordRule.accepts(password) else { throw Self.badLength(of: password) }
         let salt = Cryptography.randomBytes(PasswordRecord.saltBytes)
         guard let hash = try await hash(password, salt: salt, cost: .standard),
             let record = PasswordRecord(salt: salt, hash: hash, cost: .standard)
         else {
             throw APIRefusal(
-                .internalError, cause: "This server does not have enough free memory to process a password.", cure: "Use another server.")
+                .internalError, cause: "This server does not have enough free memory to process a password.",
+                cure: "Try again later. If the error repeats, ask an administrator to check the server's memory.")
         }
         return record
     }
 
-    private static var badLength: APIRefusal {
+    private static func badLength(of password: String) -> APIRefusal {
         let length = PasswordRule.length
         return APIRefusal(
-            .badRequest, cause: "The password is too short or too long.",
+            .badRequest, cause: "The password is too \(password.unicodeScalars.count < length.lowerBound ? "short" : "long").",
             cure: "Choose a password of \(length.lowerBound) to \(length.upperBound) characters.")
     }
 

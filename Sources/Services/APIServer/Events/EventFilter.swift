@@ -79,10 +79,10 @@ struct EventFilter: Sendable {
         let words = (request.query["kind"] ?? "").split(separator: ",").map(String.init)
         if let unknown = words.first(where: { PoolEventKind(rawValue: $0) == nil }) {
             let known = PoolEventKind.allCases.map(\.rawValue)
-            let hint = NearestName.find(unknown, among: known).map { "Did you mean \"\($0)\"? " } ?? ""
+            let hint = NearestName.find(unknown, among: known).map { "Did you mean \"\($0)\"?" }
             throw APIRefusal(
                 .badRequest, cause: "There is no event kind \(APIRefusal.shown(unknown)).",
-                cure: "\(hint)Choose one of these: \(known.joined(separator: ", ")).")
+                cure: hint ?? "Choose one of these: \(known.sorted().joined(separator: ", ")).")
         }
         return Set(words)
     }

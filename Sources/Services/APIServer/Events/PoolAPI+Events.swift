@@ -99,7 +99,7 @@ extension EventListDocument {
     static func gone(_ since: LogIndex, firstKept first: LogIndex) -> APIRefusal {
         var refusal = APIRefusal(
             .gone, cause: "Some events after index \(since) are no longer stored.",
-            cure: "Read the pool's current state, then continue with `--since \(first.previous)` (in the API, the parameter `since`).")
+            cure: "To get the events that are still stored, use `--since \(first.previous)` (in the API, the parameter `since`).")
         refusal.problem.firstIndex = first.number
         return refusal
     }

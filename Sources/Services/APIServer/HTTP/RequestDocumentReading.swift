@@ -49,7 +49,7 @@ enum RequestDocumentReading {
             "The request's body is missing the key \(APIRefusal.shown(path(context.codingPath + [key])))."
         case DecodingError.typeMismatch(_, let context) where context.codingPath.isEmpty,
             DecodingError.valueNotFound(_, let context) where context.codingPath.isEmpty:
-            "The request's body is the wrong type of JSON value."
+            "The request's body has the wrong JSON type, such as a list instead of an object."
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context):
             "The request's body has a value of the wrong type at \(APIRefusal.shown(path(context.codingPath)))."
         case DecodingError.dataCorrupted(let context) where !context.codingPath.isEmpty:

@@ -44,6 +44,6 @@ extension PoolAPI {
     static func unwatchable(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
             .gone, cause: "This server cannot list all changes since index \(index).",
-            cure: "Reload your lists, such as GET /v1/vms. Each response has an index. Watch again with the lowest one as `since`.")
+            cure: "Reload your lists, such as GET /v1/vms. Then watch again, and set `since` to the lowest index in those responses.")
     }
 }

@@ -35,7 +35,7 @@ struct MachineReading: Hashable, Sendable {
             throw APIRefusal(
                 .tooLarge,
                 cause: "A configuration can have at most \(APILimits.configurationBytes) bytes, but this one has \(text.utf8.count).",
-                cure: "Send the vm.cfg of one virtual machine.")
+                cure: "Check that you sent the right file, or shorten the vm.cfg.")
         }
         do {
             return try DomainConfigurationText.parse(text, file: "vm.cfg")

@@ -55,7 +55,9 @@ extension PoolAPI {
         }
         if let text = wanted.description { try checkDescription(text) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
-        throw .badField("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returned")
+        throw .badValue(
+            "vm.cfg version", version,
+            expected: "the version that `ovm vm edit` printed (in the API, `configurationVersion` from GET /v1/vms/{name})")
     }
 
     static func checkDescription(_ text: String) throws(APIRefusal) {
@@ -160,7 +162,7 @@ extension PoolAPI {
             throw APIRefusal(
                 .badConfiguration,
                 cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
-                cure: error.cure)
+                cure: "Open the vm.cfg with `ovm vm edit`. \(error.cure)")
         }
     }
 }

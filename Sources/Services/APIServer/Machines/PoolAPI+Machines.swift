@@ -120,7 +120,8 @@ extension PoolAPI {
         guard !range.contains(value) else { return }
         let limits = range.upperBound == .max ? "at least \(range.lowerBound)" : "from \(range.lowerBound) to \(range.upperBound)"
         throw APIRefusal(
-            .badRequest, cause: "The \(what) must be \(limits), but the request has \(value).", cure: "Choose a value in this range.")
+            .badRequest, cause: "The \(what) must be \(limits), but the request has \(value).",
+            cure: "Choose a \(range.lowerBound > value ? "higher" : "lower") value.")
     }
 
     /// Checks a count. The arguments read as the sentence of the refusal: "A rule can list", `0...16`, "tags".

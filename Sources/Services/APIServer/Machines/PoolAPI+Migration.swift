@@ -25,7 +25,7 @@ extension PoolAPI {
                     PoolRefusal(
                         .machineStateForbids,
                         """
-                        Virtual machine \(machine.name) is \(machine.status.rawValue), so it cannot migrate. \
+                        Virtual machine \(machine.name) cannot migrate, because its status is \(machine.status.rawValue). \
                         To \(command) the machine, run `ovm vm \(command) \(machine.name)`.
                         """))
             }

@@ -127,10 +127,12 @@ enum OpenAPIProblems {
 
     // MARK: Refusals of the state machine
 
-    private static let forbidden = PoolRefusal(.notAllowed, "Account vera may not do this. Use an account that has the required role.")
+    private static let forbidden = PoolRefusal(
+        .notAllowed,
+        "Account vera may not do this without the role `user`. Use an account or token that has this role, or ask an administrator.")
     private static let preconditionFailed = PoolRefusal(
         .changedMeanwhile,
-        "The request expects version 93, but the current version is 117. Check the current state, then repeat the change.")
+        "The object has changed since you read it (version 93, now 117). Check the current state, then repeat the change.")
     private static let keyReused = PoolRefusal(
         .idempotencyKeyReused, "This Idempotency-Key was already used for a different request. Use a new UUID for each request.")
     /// Refusals because the machine's server lacks a resource, by operation.
@@ -138,8 +140,8 @@ enum OpenAPIProblems {
         "changeMachine": PoolRefusal(
             .noServerFits,
             """
-            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory and 2 virtual CPUs, but the limits \
-            are 8192 MiB and 16 virtual CPUs. Choose less memory or fewer CPUs, or stop another virtual machine on that server.
+            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory, but the limit is 8192 MiB. \
+            Choose less memory, or stop another virtual machine on that server.
             """),
         "attachDisk": unseen("Disk xvdb", "has no storage that contains /dev/vg/data"),
         "insertMedium": unseen("Drive hdc", "has no storage that contains /iso/debian.iso"),
@@ -150,8 +152,8 @@ enum OpenAPIProblems {
         PoolRefusal(
             .noServerFits,
             """
-            \(subject) cannot be used by virtual machine web01, because server beta \(reason). Choose another device, or stop the virtual \
-            machine and start it on another server.
+            \(subject) cannot be used by virtual machine web01, because server beta \(reason). Change the device's settings, or run \
+            the virtual machine on another server.
             """)
     }
 
@@ -194,11 +196,11 @@ enum OpenAPIProblems {
         "resumeMachine": whilePoweredOff("resumed"), "migrateMachine": whilePoweredOff("migrated"),
         "checkMigration": PoolRefusal(
             .machineStateForbids,
-            "Virtual machine web01 is PoweredOff, so it cannot migrate. To start the machine, run `ovm vm start web01`."),
+            "Virtual machine web01 cannot migrate, because its status is PoweredOff. To start the machine, run `ovm vm start web01`."),
         "attachDisk": whileStarting("reconfigured"), "detachDisk": whileStarting("reconfigured"),
         "insertMedium": whileStarting("reconfigured"), "ejectMedium": whileStarting("reconfigured"),
         "attachInterface": whileStarting("reconfigured"), "detachInterface": whileStarting("reconfigured"),
-        "cancelTask": PoolRefusal(.taskNotCancellable, "Task 12 has already ended with the status cancelled. Nothing was changed."),
+        "cancelTask": PoolRefusal(.taskNotCancellable, "Task 12 has already ended (status: cancelled). Nothing was changed."),
         "createRule": PoolRefusal(
             .ruleNameTaken,
             "There is already a rule named \"spread-web\". Choose another name, or look at that rule: `ovm rule show spread-web`."),
@@ -237,7 +239,8 @@ enum OpenAPIProblems {
         "join": PoolRefusal(
             .serverNameTaken,
             """
-            The pool already has a server named alpha. Join under another name, or remove the old server first: `ovm server remove alpha`.
+            The pool already has a server named alpha. Choose another name with `--server-name`, or remove the old server: \
+            `ovm server remove alpha`.
             """),
     ]
 
@@ -253,12 +256,12 @@ enum OpenAPIProblems {
     /// By operation.
     private static let absences: [String: PoolRefusal] = [
         "createRule": PoolRefusal(
-            .machineNotFound, "There is no virtual machine web09. Create it first, or select machines by a tag."),
+            .machineNotFound, "There is no virtual machine web09. Check the name with `ovm vm ls`."),
         "revokeToken": PoolRefusal(.tokenNotFound, "There is no join token with the ID 12. `ovm pool token ls` lists the join tokens."),
         "cancelTask": PoolRefusal(
             .taskNotFound, "There is no task 12. The pool keeps only the newest \(PoolLimits.tasks) tasks, and `ovm task ls` lists them."),
         "join": PoolRefusal(
-            .tokenNotFound, "The pool does not know this join token. Create a new one with `ovm pool token create`."),
+            .tokenNotFound, "The pool does not know this join token. Create a new token on a server of the pool: `ovm pool token create`."),
     ]
 
     private static func whileStarting(_ participle: String) -> PoolRefusal {
@@ -271,11 +274,12 @@ enum OpenAPIProblems {
     }
 
     private static func whilePoweredOff(_ participle: String) -> PoolRefusal {
-        PoolRefusal(
+        let isSubstitute = ["rebooted", "unpaused", "resumed"].contains(participle)
+        return PoolRefusal(
             .machineStateForbids,
             """
             Virtual machine web01 cannot be \(participle), because it is PoweredOff. \
-            The machine can be started: `ovm vm start web01`.
+            \(isSubstitute ? "To start the machine instead, run" : "Start the machine first:") `ovm vm start web01`.
             """)
     }
 

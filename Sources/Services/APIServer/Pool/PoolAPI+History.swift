@@ -15,8 +15,8 @@ extension PoolAPI {
         let asked = try Self.index("at", of: request)
         if let asked, let after = page.after, after.index != asked {
             throw APIRefusal(
-                .badRequest, cause: "`after` continues a listing at index \(after.index), but `at` asks for index \(asked).",
-                cure: "Omit `at`.")
+                .badRequest, cause: "The cursor in `after` belongs to the state at index \(after.index), but `at` is \(asked).",
+                cure: "Omit `at` when you request the next page.")
         }
         var base: PoolView?
         if let index = try Self.index("base", of: request) {
@@ -97,7 +97,7 @@ extension PoolAPI {
         case .unreadable(let message):
             return APIRefusal(
                 .internalError, cause: "This server cannot read the pool's history. \(message)",
-                cure: "To read the history now, use another server.")
+                cure: "Meanwhile, send the request to another server.")
         }
     }
 }

@@ -42,7 +42,7 @@ extension PoolAPI {
             certificate = try authority.issueServerCertificate(id: server.number, for: joiner.signingRequest, names: [joiner.queryHost])
         } catch {
             throw APIRefusal(
-                .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(error.message)",
+                .badRequest, cause: "The server that received the join request cannot issue a certificate. \(error.message)",
                 cure: "Then run `ovm pool join` again.")
         }
         let restarts = generation == .first ? nil : generation.number
@@ -83,7 +83,8 @@ extension PoolAPI {
             guard state.knows(joiner.command.token) else { throw Self.unknownToken(joiner.command.token) }
             guard state.token(for: joiner.command) != nil else {
                 throw APIRefusal(
-                    .tokenRefused, cause: "The join token's secret is wrong.", cure: "Copy the whole token, or create a new one.")
+                    .tokenRefused, cause: "The join token's secret is wrong.",
+                    cure: "Copy the whole token, or create a new one with `ovm pool token create`.")
             }
             return true
         }
@@ -98,7 +99,7 @@ extension PoolAPI {
     static func unknownToken(_ token: TokenID) -> APIRefusal {
         APIRefusal(
             .tokenRefused, cause: "The pool does not know join token \(token). The token was revoked or never created.",
-            cure: "Create a new token with `ovm pool token create`.")
+            cure: "Create a new token on a server of the pool: `ovm pool token create`.")
     }
 
     private func checkClock(_ time: APITime) throws(APIRefusal) {
@@ -143,7 +144,7 @@ extension APIRefusal {
     ///   - name: the name of the pool that received the request. Its identifier is `pool`.
     static func wrongPool(_ wanted: UniqueIdentifier, asked name: String, _ pool: UniqueIdentifier) -> APIRefusal {
         APIRefusal(
-            .wrongPool, cause: "The join token is not for pool \"\(name)\" (\(pool)), but for another pool (\(wanted)).",
-            cure: "Create a token on a server of the right pool: `ovm pool token create`.")
+            .wrongPool, cause: "The request reached pool \"\(name)\" (\(pool)), but the join token is for another pool (\(wanted)).",
+            cure: "Create a new token in the pool that you want to join: `ovm pool token create`.")
     }
 }

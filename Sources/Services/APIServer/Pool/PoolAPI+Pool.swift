@@ -28,7 +28,7 @@ extension PoolAPI {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(ChangeSettingsRequest.self, from: body)
         if let ratio = wanted.overcommitRatio {
-            try Self.check(ratio, "A physical CPU can serve", PoolLimits.overcommitRatio, "virtual CPUs")
+            try Self.check(ratio, "The CPU overcommit can be", PoolLimits.overcommitRatio, "virtual CPUs per physical CPU")
         }
         if let limit = wanted.voterLimit, !PoolLimits.voterLimits.contains(limit) {
             throw APIRefusal(.badRequest, cause: "The limit of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")

@@ -75,10 +75,10 @@ extension PoolAPI {
     private static func roles(_ words: [String]) throws(APIRefusal) -> ServerRoles {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
-            throw APIRefusal(.badRequest, cause: "The request lists the same role twice.", cure: "Choose the role vm, utility or both.")
+            throw APIRefusal(.badRequest, cause: "The request lists too many roles.", cure: "List vm, utility or both, each only once.")
         }
         for word in words {
-            guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "vm, utility or both") }
+            guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm`, `utility` or `vm,utility`") }
             roles.insert(role)
         }
         guard !roles.isEmpty else {

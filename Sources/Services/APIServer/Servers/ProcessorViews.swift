@@ -32,7 +32,7 @@ extension ProcessorFacts {
             threadsPerCore: document.threadsPerCore, nodes: document.numaNodes, features: features, liveDomainTypes: live)
         guard let facts else {
             throw APIRefusal(
-                .badRequest, cause: "The description in `processor` is not valid.",
+                .badRequest, cause: "The field `processor` has an invalid value.",
                 cure: "Use printable ASCII for the vendor and the model. Each count must be from 1 to \(Self.counts.upperBound).")
         }
         self = facts

@@ -136,8 +136,8 @@ struct MachineDraft: Sendable {
     private func freeDevice() throws(APIRefusal) -> String {
         guard let device = settings.freeDisk else {
             throw APIRefusal(
-                .badRequest, cause: "The request has too many disks. The pool assigns only the device names xvda to xvdo.",
-                cure: "Request at most 15 disks and CD drives. You can attach more disks later if you name their devices.")
+                .badRequest, cause: "The request has too many disks. A new virtual machine can have 15, including CD drives.",
+                cure: "Request fewer disks. Attach the others later, each with a device name such as xvdp.")
         }
         return device
     }

@@ -90,7 +90,8 @@ private struct DraftValues: Sendable {
         virtualCPUs = wanted.virtualCPUs
         template = wanted.template
         guard memory != nil || template != nil else {
-            throw APIRefusal(.badRequest, cause: "The request has neither a memory size nor a template.", cure: "Send `memoryMiB`.")
+            throw APIRefusal(
+                .badRequest, cause: "The request has neither a memory size nor a template.", cure: "Send `memoryMiB` or `template`.")
         }
         repository = try wanted.repository.map { (name) throws(APIRefusal) in try PoolAPI.repository(named: name) }
         group = try wanted.group.map { (name) throws(APIRefusal) in try PoolAPI.group(named: name) }

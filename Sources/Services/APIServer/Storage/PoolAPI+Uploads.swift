@@ -134,7 +134,7 @@ extension PoolAPI {
 
     static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "The upload (task \(task)) has already ended with the status \(state.rawValue).",
+            .gone, cause: "The upload (task \(task)) has already ended\(state == .failed ? " with an error" : "").",
             cure: cause.isEmpty ? "Check the volume with GET /v1/volumes." : cause)
     }
 

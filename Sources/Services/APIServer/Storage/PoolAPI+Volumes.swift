@@ -148,7 +148,7 @@ struct VolumeReading: Hashable, Sendable {
 
     private static func upload(_ file: UploadRequest) throws(APIRefusal) -> VolumeOrigin {
         guard (1...Int64(PoolLimits.volumeMebibytes) * 1_048_576).contains(file.bytes) else {
-            throw .badField("upload.bytes", "\(file.bytes)", expected: "the length of the file")
+            throw .badField("upload.bytes", "\(file.bytes)", expected: "the size of the file in bytes")
         }
         return .upload(bytes: file.bytes, try digest(file.sha256))
     }

@@ -44,7 +44,7 @@ extension DemoPool {
             return task.hasEnded ? task : nil
         }
         guard ended.status == "done" else {
-            throw DemoError("The disks of \(machine) could not be created. \(ended.cause ?? "See the agents' logs.")")
+            throw DemoError("The disks of \(machine) could not be created. \(ended.cause ?? "See the agents' logs in \(settings.folder).")")
         }
     }
 

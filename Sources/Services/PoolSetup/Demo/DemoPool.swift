@@ -55,7 +55,7 @@ package final class DemoPool {
         try manager.createDirectory(
             atPath: settings.folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         guard manager.createFile(atPath: marker, contents: Data(), attributes: [.posixPermissions: 0o600]) else {
-            throw DemoError("\(settings.folder) cannot be written. Choose another --dir.")
+            throw DemoError("The demo cannot create files in \(settings.folder). Choose another --dir.")
         }
     }
 

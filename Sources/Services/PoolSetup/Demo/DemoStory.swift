@@ -93,7 +93,9 @@ extension DemoPool {
                 let task = try await self.get(TaskDocument.self, "/v1/tasks/\(begun.task.id)")
                 return task.hasEnded ? task : nil
             }
-            guard task.status == "done" else { throw DemoError("\(machine.name) did not start. \(task.cause ?? "See the agents' logs.")") }
+            guard task.status == "done" else {
+                throw DemoError("\(machine.name) did not start. \(task.cause ?? "See the agents' logs in \(settings.folder).")")
+            }
             let running = try await get(MachineDocument.self, "/v1/vms/\(machine.name)")
             let scores = explanation.servers.map { server in
                 server.score.map { "\(server.server) \($0 / 10_000).\(String(1_000_000 + $0 % 10_000 * 100).dropFirst().prefix(2))%" }

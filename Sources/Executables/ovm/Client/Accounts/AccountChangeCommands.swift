@@ -16,10 +16,13 @@ struct AccountSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the role, the groups or the expiry of an account.",
         discussion: """
-            The changes apply immediately. For example, an open console closes if the account may no longer use it.
+            The changes apply immediately. For example, if the account loses access to a virtual machine, its open console closes.
 
             If you make several changes and the command fails, some changes may still have been applied. Check the result with `ovm \
-            account show`.
+            account show NAME`.
+
+            To find the ID for --sso, have the person run `ovm login --sso`. If no account has that ID, the error shows the ID after the \
+            word 'subject'.
 
               ovm account set anna --role manager
               ovm account set anna --add-group billing --remove-group shop
@@ -47,7 +50,7 @@ struct AccountSetCommand: AsyncParsableCommand {
     var expires: ExpiryArgument?
     @Option(
         help: ArgumentHelp(
-            "The person's single sign-on ID ('' removes it). To find a new person's ID, have them run `ovm login --sso`.",
+            "Let the person with this single sign-on ID log in to the account ('' removes the ID).",
             valueName: "subject"))
     var sso: String?
 
@@ -88,8 +91,10 @@ struct AccountPasswordCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "password", abstract: "Set the password of an account.",
         discussion: """
-            The command prompts for the new password. If you change your own password, you must enter the current password first. In a \
-            script, write the passwords to standard input, one per line.
+            The command prompts for the new password. If you change your own password, you must enter the current password first.
+
+            In a script, write the new password to standard input. For your own account, write two lines: the current password, then the \
+            new one.
 
             All login sessions of the account are closed, except the one that runs this command.
 

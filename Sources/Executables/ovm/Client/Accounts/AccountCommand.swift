@@ -20,7 +20,7 @@ struct AccountCommand: AsyncParsableCommand {
               ovm account ls
               ovm account set anna --add-group billing
               ovm account lock anna
-              ovm account revoke anna
+              ovm account rm anna
             """,
         subcommands: [
             List.self, Show.self, Create.self, AccountSetCommand.self, AccountPasswordCommand.self, AccountTokenCommand.self,
@@ -29,7 +29,7 @@ struct AccountCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List the accounts, without their tokens.",
+            commandName: "ls", abstract: "List the accounts.",
             discussion: """
                   ovm account ls
                   ovm account ls -o json
@@ -124,13 +124,13 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate-token", abstract: "Replace all tokens of an account with a new one.",
             discussion: """
-                The account's old tokens and login sessions stop working immediately. If the account is admin (the pool's first account), \
-                its certificate in /var/lib/ovm/operator stops working too.
+                The account's old tokens and login sessions stop working immediately. For the account named admin, the certificate in \
+                /var/lib/ovm/operator also stops working. Use the new token instead.
 
                 For someone else's account, the command prints the new token. --pool-file writes it to a new pool file instead.
 
-                For your own account, the command saves the new token in your pool file. If you logged in with `ovm login`, it prints the \
-                token instead.
+                For your own account, the result depends on how you connect. If your pool file has a token, the command saves the new \
+                token there. If you used `ovm login`, the command prints the new token, and you must log in again.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json
@@ -164,6 +164,8 @@ struct AccountCommand: AsyncParsableCommand {
             commandName: "revoke", abstract: "Delete an account.",
             discussion: """
                 The account's password and tokens stop working immediately. Its open event streams and consoles are closed.
+
+                The account's virtual machines are not stopped or deleted. They stay in their groups, but no longer have an owner.
 
                   ovm account revoke anna --reason "left the company"
                 """, aliases: ["rm", "delete"])

@@ -35,7 +35,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
                 The token is secret and is shown only once. Use --scope to restrict the token to a lower role. A token never has more \
                 permissions than its account.
 
-                  ovm account token create --scope viewer --label "inventory script" --expires 90d
+                  ovm account token create --scope viewer --label inventory --expires 90d
                   ovm account token create anna --label backup
                 """)
 

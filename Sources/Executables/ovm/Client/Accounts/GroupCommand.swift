@@ -7,8 +7,9 @@ struct GroupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "group", abstract: "Manage the groups that share virtual machines.",
         discussion: """
-            All members of a group can see and manage the group's virtual machines. When a member creates a virtual machine, it is shared \
-            with the group by default.
+            Members with the role user can manage the group's virtual machines. Members with the role viewer can only see them.
+
+            A new virtual machine belongs to its creator's group. If you are in several groups, choose one with `ovm vm create --group`.
 
               ovm group create shop --memory 64G --vcpus 32
               ovm account set anna --add-group shop

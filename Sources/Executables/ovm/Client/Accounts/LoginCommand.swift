@@ -28,7 +28,10 @@ struct LoginCommand: AsyncParsableCommand {
     @Flag(help: "Log in with single sign-on, at the identity provider of your organisation.") var sso = false
     @Option(help: ArgumentHelp("A server of the pool. Only needed if there is no pool file.", valueName: "address"))
     var server: String?
-    @Option(help: ArgumentHelp("The server's key from `ovm server show`, so that you are not asked to confirm it.", valueName: "digest"))
+    @Option(
+        help: ArgumentHelp(
+            "The expected fingerprint (the line 'key' in `ovm server show`). The command then does not ask you to confirm it.",
+            valueName: "digest"))
     var serverKey: String?
 
     func validate() throws {

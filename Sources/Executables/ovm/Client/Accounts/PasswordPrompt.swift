@@ -22,7 +22,8 @@ enum PasswordPrompt {
         let password = try read("New password for \(name): ")
         guard PasswordRule.accepts(password) else {
             let length = PasswordRule.length
-            Console.complain("The password is too short or too long. Use \(length.lowerBound) to \(length.upperBound) characters.")
+            let flaw = password.unicodeScalars.count < length.lowerBound ? "short" : "long"
+            Console.complain("The password is too \(flaw). Use \(length.lowerBound) to \(length.upperBound) characters.")
             throw ExitCode(1)
         }
         if isatty(STDIN_FILENO) == 1, try read("Repeat the new password: ") != password {

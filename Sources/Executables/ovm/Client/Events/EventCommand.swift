@@ -11,15 +11,15 @@ struct EventCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "ls", abstract: "List events in chronological order.",
             discussion: """
-                By default, the command shows the last 50 events. Use --since or --from to choose where the list starts.
+                By default, the command shows the last 50 events. To start at a certain time, use --from.
 
-                Each event has a sequence number in the column INDEX. If the list ends at 4711, `--since 4711` shows the next page. In \
-                JSON output, the field `through` has the number to pass to --since.
+                To continue a list, use --since with the last number in the column INDEX. For example, `--since 4711` shows the events \
+                after 4711. In JSON output, the field `through` has the number to pass to --since.
 
                   ovm event ls
                   ovm event ls --limit 200
                   ovm event ls --since 4711
-                  ovm event ls --object vm/web01 --by operator/admin --from 2h
+                  ovm event ls --object vm/web01 --by anna --from 2h
                   ovm event ls --kind vm-placed,vm-stopping --from 2h --to 1h
                   ovm event ls --from 2011-06-30T08:00:00Z --to 2011-06-30T09:00:00Z
                 """)
@@ -47,7 +47,7 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
-                    Console.note("This list may be incomplete. The pool no longer stores events about tags up to index \(index).\n")
+                    Console.note("This list may lack old tag changes (index \(index) and earlier). The pool no longer stores them.\n")
                 }
             }
         }
@@ -60,7 +60,8 @@ struct EventCommand: AsyncParsableCommand {
                 If the connection is lost, the command reconnects to another server and misses no events. With -o json, each event is one \
                 line of JSON.
 
-                `--since 4711` first shows the past events after index 4711. Very old events are no longer stored.
+                `--since 4711` first shows the past events after index 4711. If the pool no longer stores all of them, the command fails \
+                and shows the oldest index that you can use.
 
                   ovm event watch
                   ovm event watch --since 4711 -o json
@@ -98,10 +99,10 @@ struct EventFilterOptions: ParsableArguments {
     var object: String?
     @Option(
         help: ArgumentHelp(
-            "Only events caused by an account (anna or operator/anna), a server (server/alpha), or the pool itself (master/).",
+            "Only events caused by an account (anna), a server (server/alpha), or the pool itself (master/).",
             valueName: "principal"))
     var by: String?
-    @Option(help: ArgumentHelp("Only events of these kinds, separated by commas, such as vm-placed,vm-stopping.", valueName: "kinds"))
+    @Option(help: ArgumentHelp("Only events of these kinds (see the column EVENT), such as vm-placed,vm-stopping.", valueName: "kinds"))
     var kind: String?
 
     func text(from: APITime? = nil, to: APITime? = nil) -> EventFilterText {

@@ -19,7 +19,7 @@ struct AutostartArguments: ParsableArguments {
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "How long the pool waits after it has started this machine, before it starts the next --start-order (0s to 10m; default: 0s).",
+            "How long this virtual machine must run before those with a higher --start-order start (0s to 10m; default: 0s).",
             valueName: "time"))
     var startDelay: DelayArgument?
 

@@ -15,10 +15,10 @@ struct ConfiguredArguments: ParsableArguments {
     @Option(help: "What to do if the guest crashes.")
     var onCrash: CrashAction?
     @Option(
-        help: ArgumentHelp("The upper limit for --memory while the virtual machine runs.", valueName: "size"),
+        help: ArgumentHelp("The limit up to which you can later raise --memory without a restart.", valueName: "size"),
         transform: MemoryArgument.init(text:))
     var maxmem: MemoryArgument?
-    @Option(help: ArgumentHelp("The upper limit for --vcpus while the virtual machine runs.", valueName: "count"))
+    @Option(help: ArgumentHelp("The limit up to which you can later raise --vcpus without a restart.", valueName: "count"))
     var maxvcpus: Int?
     @Option(help: "Turn the VNC display on or off (see `ovm vm vnc`).")
     var vnc: AutostartArguments.Switch?

@@ -26,7 +26,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Do not combine --owner or --group with other changes; run a separate command. Changing the owner requires the role manager or \
             administrator.
 
-            Each virtual machine gets either all of your changes or none.
+            If the pool refuses one change to a virtual machine, that virtual machine is not changed at all.
 
               ovm vm set web01 --memory 8G --vcpus 4
               ovm vm set web01 --add-rule spread-web --remove-rule old
@@ -49,7 +49,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var force = false
     @Option(help: ArgumentHelp("The number of virtual CPUs.", valueName: "count"))
     var vcpus: Int?
-    @Option(help: ArgumentHelp("The servers that the virtual machine may run on.", valueName: "server,server"), completion: .serverLists)
+    @Option(help: ArgumentHelp("Run the virtual machine only on these servers.", valueName: "server,server"), completion: .serverLists)
     var preferred: NameListArgument?
     @Option(help: ArgumentHelp("Rules to add the virtual machine to.", valueName: "rule,rule"), completion: .ruleLists)
     var addRule: NameListArgument?
@@ -126,8 +126,8 @@ struct VirtualMachineRenameCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rename", abstract: "Rename a virtual machine that is off.",
         discussion: """
-            The pool and its rules use the new name at once. The `name` line in the vm.cfg keeps the old name, and you do not need to edit \
-            it.
+            The pool and its rules use the new name at once. The `name` line in the vm.cfg does not change. You do not need to edit that \
+            line, because the name in the pool takes precedence.
 
               ovm vm rename web01 web-old
             """)

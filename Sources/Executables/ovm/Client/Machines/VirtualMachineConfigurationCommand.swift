@@ -21,7 +21,7 @@ struct VirtualMachineConfigurationCommand: AsyncParsableCommand {
                   ovm vm config check -o json *.cfg
                 """)
 
-        @Option(name: .shortAndLong, help: "The output format: a table, json, yaml, or only the names.")
+        @Option(name: .shortAndLong, help: "The output format. 'wide' is the same as 'table'. 'name' prints only the names.")
         var output: OutputForm = .table
         @Argument(help: ArgumentHelp("The files, or - for standard input.", valueName: "file"), completion: .file(extensions: ["cfg"]))
         var files: [String]
@@ -62,15 +62,17 @@ struct VirtualMachineConfigurationCommand: AsyncParsableCommand {
 extension VirtualMachineConfigurationCommand {
     struct Convert: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "convert", abstract: "Convert a vm.cfg to the format of xl.cfg.",
+            commandName: "convert", abstract: "Convert a vm.cfg to xl.cfg syntax, for ovm or for Xen's xl.",
             discussion: """
                 The command prints the result to standard output. Comments in the original file are dropped. The command warns about \
                 likely mistakes, such as two interfaces with the same MAC address.
 
-                By default, the result keeps all settings, even those that Xen's xl cannot read. With `--for xl`, the command comments \
-                out those settings, and changes the disk access mode `w!` (shared write) to `rw`. It warns about each of these changes.
+                By default, the result is for ovm and keeps all settings. To use the result with Xen's xl, add `--for xl`. The command \
+                then comments out the settings that xl cannot read, and changes the disk access mode `w!` (shared write) to `rw`. It warns \
+                about each change.
 
-                  ovm vm config convert web01.cfg > web01.xl.cfg
+                  ovm vm config convert web01.cfg > web01.new.cfg
+                  ovm vm config convert web01.cfg --for xl > web01.xl.cfg
                 """)
 
         @Option(name: .customLong("for"), help: "The program that will read the result: 'pool' for ovm, or 'xl' for Xen's xl.")

@@ -16,7 +16,8 @@ struct VirtualMachineConsoleCommand: AsyncParsableCommand {
             Ctrl-] closes the console. All other keys go to the guest, including Ctrl-C. Several people can open the same console. They \
             all see the same output, and the guest receives what each of them types.
 
-            You can also pipe input to the guest. The command does not exit at the end of the input; it keeps printing the guest's output.
+            You can also pipe input to the guest. After the end of the input, the command keeps printing the guest's output until you \
+            press Ctrl-C.
 
             The event log records who opened the console, together with any --reason.
 

@@ -12,14 +12,14 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             edit`.
 
               ovm vm create db01 --memory 4G --disk 40G --cd debian --start
-              ovm vm create web02 --template debian12 --ssh-key ~/.ssh/id_ed25519.pub --start
-              ovm vm create web03 --template debian12 --disk 80G --ip 10.0.0.7/24 --gateway 10.0.0.1 --dns 10.0.0.1
+              ovm vm create web02 --template debian12 --disk 80G --ssh-key key.pub --start
+              ovm vm create web03 --template debian12 --ip 10.0.0.7/24 --gateway 10.0.0.1
 
             With -f, you supply your own vm.cfg, and the pool stores it unchanged. Only administrators may use settings that give access \
             to the server itself, such as a disk /dev/sda.
 
               ovm vm create -f web01.cfg
-              ovm vm create web02 -f template.cfg --preferred alpha,beta --autostart off
+              ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
 
             After a server loses power, the pool restarts the virtual machines that were running there. To exclude this virtual machine, \
             add --autostart off.
@@ -31,7 +31,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     @Argument(help: "The virtual machine's name (default: the name in the vm.cfg).")
     var name: String?
     @Option(
-        name: .shortAndLong, help: ArgumentHelp("The vm.cfg, or - for standard input.", valueName: "file"),
+        name: .shortAndLong, help: ArgumentHelp("The vm.cfg file. Use - to read standard input.", valueName: "file"),
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @OptionGroup var parts: MachinePartsArguments
@@ -39,7 +39,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     @Flag(help: "Start the new virtual machine as soon as its disks are ready.")
     var start = false
     @Option(
-        help: ArgumentHelp("The servers that the virtual machine may run on (default: all).", valueName: "server,server"),
+        help: ArgumentHelp("Run the virtual machine only on these servers (default: any server).", valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?
     @OptionGroup var autostart: AutostartArguments
@@ -100,7 +100,7 @@ struct MachinePartsArguments: ParsableArguments {
     @Option(help: ArgumentHelp("The template to create the virtual machine from.", valueName: "name"), completion: .templateNames)
     var template: String?
     @Option(
-        help: ArgumentHelp("The memory size, such as 512M or 4G (default: from the template).", valueName: "size"),
+        help: ArgumentHelp("The memory size, such as 512M or 4G. Required unless you use --template or -f.", valueName: "size"),
         transform: MemoryArgument.init(text:))
     var memory: MemoryArgument?
     @Option(help: ArgumentHelp("The number of virtual CPUs (default: from the template, or 1).", valueName: "count"))
@@ -109,7 +109,7 @@ struct MachinePartsArguments: ParsableArguments {
         help: ArgumentHelp(
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
-                "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk sets the size of the second disk.",
+                "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk sizes the second disk.",
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []

@@ -16,8 +16,9 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a disk to a virtual machine.",
             discussion: """
-                Enter a disk name from `ovm disk ls`. To choose the device name or the access mode, write the disk as in a vm.cfg. For \
-                example, 'data,raw,xvdb,r' attaches the disk named "data" as xvdb, read-only. You can use a path instead of the disk name.
+                Enter a disk name from `ovm disk ls`. To choose the device name or the access mode, write 'DISK,FORMAT,DEVICE,MODE'. DISK \
+                is a disk name or a path. MODE is `r` (read-only), `w` (read and write) or `w!` (see below). Entries from the `disk` list \
+                of a vm.cfg also work, such as 'phy:/dev/vg/data,xvdb,w'.
 
                 You can attach a disk while the virtual machine runs, if its server can access the disk. The command rewrites the vm.cfg, \
                 which removes any comments from it.
@@ -28,7 +29,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
                   ovm vm disk attach web01 data
                   ovm vm disk attach web01 'data,raw,xvdb,w!'
                   ovm vm disk attach web01 'phy:/dev/vg/data,xvdb,w'
-                  ovm vm disk attach web01 '/OVS/running_pool/web01/data.qcow2,qcow2,xvdc,rw'
+                  ovm vm disk attach web01 '/OVS/running_pool/web01/data.qcow2,qcow2,xvdc,w'
                 """)
 
         @OptionGroup var options: ClientOptions
@@ -87,7 +88,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cd", abstract: "Insert and eject CDs.",
         discussion: """
-            You can change the CD of a running virtual machine only if it is an HVM virtual machine.
+            You can change the CD of an HVM virtual machine while it runs. Other types of virtual machine must be off.
 
             To add an empty CD drive:
 
@@ -115,7 +116,8 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
         @OptionGroup var drive: DriveOption
         @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
         @Argument(
-            help: ArgumentHelp("The name of an ISO file, or the path of a file or device on the server.", valueName: "image"),
+            help: ArgumentHelp(
+                "A name from `ovm iso ls`, or the path of a file or device on the virtual machine's server.", valueName: "image"),
             completion: .isoNames)
         var image: String
 

@@ -27,7 +27,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     var file: String?
     @Option(
         help: ArgumentHelp(
-            "With --file, the version of the vm.cfg that you began to edit. A failed edit prints this value.", valueName: "version"))
+            "With --file: the version that the failed edit printed. It prevents overwriting a newer vm.cfg.", valueName: "version"))
     var basedOn: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 

@@ -24,7 +24,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String?
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Evaluate this vm.cfg, or - for standard input.", valueName: "file"),
+        help: ArgumentHelp("The vm.cfg file to evaluate. Use - to read standard input.", valueName: "file"),
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @Option(help: ArgumentHelp("Assume this memory size, such as 512M or 64G.", valueName: "size"), transform: MemoryArgument.init(text:))

@@ -11,7 +11,9 @@ struct EndOptions: ParsableArguments {
             """)
     var force = false
     @Option(
-        help: ArgumentHelp("Cut the power if the guest has not shut down within this time, such as 2m.", valueName: "time"))
+        help: ArgumentHelp(
+            "Cut the power if the guest has not shut down within this time, such as 2m (default: wait without a limit).",
+            valueName: "time"))
     var timeout: TimeArgument?
     @Flag(help: "Confirm --force for several virtual machines.")
     var yes = false

@@ -28,15 +28,15 @@ struct PoolSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the pool's settings.",
         discussion: """
-            If the pool refuses one change, no setting is changed. A new --cpu-overcommit applies only to later starts; running virtual \
-            machines are not affected.
+            If the pool refuses one of your changes, no setting is changed. Changing --cpu-overcommit does not affect virtual machines \
+            that are already running.
 
             Voting servers elect the master, and a majority of them must store each change. When you change --voter-limit, the pool adds \
             or removes voting servers one at a time. The master always remains a voting server.
 
               ovm pool set --cpu-overcommit 6
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
-              ovm pool set --voter-limit 7 --if-match 4711
+              ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
             By default, only administrators can attach disks from outside the pool's repositories. After `--release /OVS/users`, accounts \
             with the role 'user' or 'manager' can also attach the files in that folder. They can then read and overwrite these files, so \

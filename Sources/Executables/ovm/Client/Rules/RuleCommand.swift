@@ -25,6 +25,8 @@ struct RuleCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Add a rule.",
             discussion: """
+                Choose either --affinity or --anti-affinity. If you repeat --tag, a virtual machine needs only one of the tags.
+
                 Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates. The pool \
                 refuses a hard rule that contradicts an existing hard rule.
 

@@ -10,7 +10,7 @@ struct TopOptions: ParsableArguments {
     var sort: TopOrder = .memory
     @Flag(help: "Print the table only once. This is the default if standard output is not a terminal.")
     var once = false
-    @Option(help: ArgumentHelp("The interval between two updates, in seconds.", valueName: "seconds"), transform: WatchRhythm.init(text:))
+    @Option(help: ArgumentHelp("The seconds between two updates (default: 2).", valueName: "seconds"), transform: WatchRhythm.init(text:))
     var every: WatchRhythm = .seconds(2)
 
     /// The interval between two updates.

@@ -46,10 +46,10 @@ struct DiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "clone", abstract: "Copy a disk.",
             discussion: """
-                On XFS and on LVM thin pools, the copy is instant and initially takes no extra space. On such storage, you can even copy a \
-                disk that is in use. The copy is then crash-consistent, like a disk after a power cut.
+                Within one repository on XFS or on an LVM thin pool, the copy is instant and initially takes no extra space. The disk may \
+                even be in use. In that case, the copy is like a disk after a power cut (crash-consistent).
 
-                On other storage, all data is copied, and you must first stop any virtual machine that uses the disk.
+                On other storage, or between two repositories, all data is copied. First stop any virtual machine that writes to the disk.
 
                   ovm disk clone data data-test
                   ovm disk clone data data-new --size 80G
@@ -155,9 +155,11 @@ struct DiskCommand: AsyncParsableCommand {
             discussion: """
                 If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
 
-                A deleted disk normally stays in the repository's bin for a day. If the repository is over 80% full, the bin is emptied \
-                within an hour. In a folder repository, the bin is the subfolder `.bin`. In an LVM repository, look for logical volumes \
-                whose names begin with `.bin`.
+                A deleted disk stays in the repository's bin for a day, and still uses space. If the repository is over 80% full, the bin \
+                is emptied within an hour.
+
+                No `ovm` command restores a deleted disk. To rescue its data by hand, look in the repository's subfolder `.bin`. On LVM, \
+                look for logical volumes whose names begin with `.bin`.
 
                   ovm disk rm data
                   ovm disk rm web01-disk1 web01-disk2

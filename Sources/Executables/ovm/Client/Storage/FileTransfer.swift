@@ -6,10 +6,11 @@ import PoolModel
 /// The arguments of all commands that bring a file into the pool's storage.
 struct FileSourceArguments: ParsableArguments {
     @Argument(
-        help: ArgumentHelp("A file on this computer, or an http or https URL for the pool to download.", valueName: "file"),
+        help: ArgumentHelp(
+            "A file on this computer. Managers can also enter an http or https URL for the pool to download.", valueName: "file"),
         completion: .file())
     var source: String
-    @Option(help: "The name in the pool (default: the name of the file).")
+    @Option(help: "The name in the pool (default: the file name without its extension).")
     var name: String?
     @Option(
         help: ArgumentHelp("The repository (default: the one with the most free space, on shared storage if possible).", valueName: "name"),
@@ -19,8 +20,7 @@ struct FileSourceArguments: ParsableArguments {
         name: .customLong("sha256"), help: ArgumentHelp("The expected SHA-256 checksum of the file, in hexadecimal.", valueName: "digits"))
     var digest: String?
     @Option(
-        help: ArgumentHelp(
-            "The group that shares the new disk, ISO file or template (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("The group to share the result with (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 

@@ -17,11 +17,11 @@ struct ISOCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "upload", abstract: "Add an ISO file to the pool.",
             discussion: """
-                The progress is printed to standard error. If the upload is interrupted, run the same command again to resume it. The \
-                file's SHA-256 checksum is verified at the end.
+                The progress is printed to standard error. If the upload is interrupted, run the same command again to resume it. To \
+                verify the file against its publisher's checksum, add --sha256.
 
-                At first, only you and your group can use the image. A user with the role `manager` can make it available to all accounts \
-                with `ovm iso approve`. Images that a manager uploads are approved automatically.
+                At first, only you and your group can use the ISO file. A user with the role `manager` can make it available to all \
+                accounts with `ovm iso approve`. ISO files that a manager uploads are approved automatically.
 
                   ovm iso upload debian.iso
                   ovm iso upload ~/Downloads/en-us.iso --name win2025
@@ -83,7 +83,7 @@ struct ISOCommand: AsyncParsableCommand {
 
         @OptionGroup var options: ReadingOptions
         @OptionGroup var watch: WatchOption
-        @Argument(help: "The image's name.", completion: .isoNames) var name: String
+        @Argument(help: "The ISO file's name.", completion: .isoNames) var name: String
 
         func run() async throws {
             let name = name
@@ -104,8 +104,8 @@ struct ISOCommand: AsyncParsableCommand {
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
-        @Argument(help: "The image's name.", completion: .isoNames) var name: String
-        @Flag(help: "Withdraw the approval. Virtual machines that already use the image keep it.")
+        @Argument(help: "The ISO file's name.", completion: .isoNames) var name: String
+        @Flag(help: "Withdraw the approval. Virtual machines that already use the ISO file keep it.")
         var withdraw = false
 
         func run() async throws {
@@ -122,7 +122,7 @@ struct ISOCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rm", abstract: "Delete ISO files.",
             discussion: """
-                An image that is in a CD drive cannot be deleted. Eject it first with `ovm vm cd eject`.
+                An ISO file that is in a CD drive cannot be deleted. Eject it first with `ovm vm cd eject`.
 
                   ovm iso rm debian
                 """, aliases: ["delete"])
@@ -130,7 +130,7 @@ struct ISOCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @OptionGroup var wait: WaitOption
-        @Argument(help: "The images' names.", completion: .isoNames) var names: [String]
+        @Argument(help: "The names of the ISO files.", completion: .isoNames) var names: [String]
 
         func run() async throws {
             try await VolumeRemoval(options: options, reason: reason, wait: wait, names: names, areImages: true).run()

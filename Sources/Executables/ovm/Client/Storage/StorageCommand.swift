@@ -35,7 +35,8 @@ struct StorageCommand: AsyncParsableCommand {
         @Option(help: "The name: 1 to 63 characters from A-Z a-z 0-9 . _ - (default: the last part of the path).")
         var name: String?
         @Option(
-            help: ArgumentHelp("A server that has access to the storage (default: the pool finds one).", valueName: "server"),
+            help: ArgumentHelp(
+                "The server that sets up the repository (default: any server that can access the storage).", valueName: "server"),
             completion: .serverNames)
         var server: String?
 
@@ -109,8 +110,10 @@ struct StorageCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check", abstract: "Check repositories for missing files and unknown files.",
             discussion: """
-                The command reports disks and ISO files whose file is missing, and files that the pool does not know. It deletes nothing. \
-                The exit status is 1 if a file is missing.
+                A file is missing if the pool lists a disk or an ISO file that is no longer in the repository. A file is unknown if it is \
+                in the repository, but the pool does not list it.
+
+                The command deletes nothing. The exit status is 1 if a file is missing.
 
                   ovm storage check
                   ovm storage check OVS --all
@@ -155,7 +158,8 @@ struct StorageCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rm", abstract: "Remove a repository from the pool, without deleting its files.",
             discussion: """
-                You cannot remove a repository while a virtual machine or a template uses a disk in it.
+                You cannot remove a repository while a virtual machine or a template uses a disk in it. After the removal, the pool no \
+                longer lists the repository's disks and ISO files.
 
                   ovm storage rm old --reason "replaced"
                 """, aliases: ["delete"])

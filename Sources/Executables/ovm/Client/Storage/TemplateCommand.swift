@@ -8,7 +8,7 @@ struct TemplateCommand: AsyncParsableCommand {
         commandName: "template", abstract: "Manage templates for new virtual machines.",
         discussion: """
               ovm template import debian-12-genericcloud-amd64.qcow2 --name debian12
-              ovm vm create web02 --template debian12 --disk 40G --ssh-key ~/.ssh/id_ed25519.pub --start
+              ovm vm create web02 --template debian12 --ssh-key ~/.ssh/id_ed25519.pub
             """,
         subcommands: [Create.self, Import.self, List.self, Show.self, Approve.self, Remove.self])
 
@@ -16,8 +16,8 @@ struct TemplateCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create", abstract: "Make a template from a virtual machine.",
             discussion: """
-                The command copies the virtual machine's disks into a new template, and leaves the original unchanged. First log in to the \
-                guest and delete any keys and passwords that the copies must not inherit. Then stop the virtual machine.
+                First log in to the guest and delete any keys and passwords that new virtual machines must not inherit. Then stop the \
+                virtual machine and run this command. The command copies the disks into a new template, and leaves the original unchanged.
 
                   ovm template create web01
                   ovm template create web01 --name web --description "nginx, as of May"

@@ -91,6 +91,10 @@ struct TaskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "cancel", abstract: "Cancel an unfinished task.",
             discussion: """
+                You can cancel a waiting task, a start, and a copy or import of a disk. A deletion of a disk cannot be cancelled.
+
+                You can cancel a migration until the target server takes over. The virtual machine then stays on its old server.
+
                   ovm task cancel 42 --reason "wrong server"
                 """)
 

@@ -79,14 +79,14 @@ extension PoolAPI {
         }
     }
 
-    static let cureOfForbidden = "Use an account that has the required role."
+    static let cureOfForbidden = "Ask an administrator for access."
 
     static func withoutConsole(_ machine: VirtualMachine) -> APIRefusal { withoutConsole(machine.name.text, machine.status.rawValue) }
 
     static func withoutConsole(_ name: String, _ status: String) -> APIRefusal {
         let command = status == MachineStatus.suspended.rawValue ? "resume" : "start"
         return APIRefusal(
-            .conflict, cause: "Virtual machine \(name) is \(status) and has no console.",
+            .conflict, cause: "Virtual machine \(name) has no console, because its status is \(status).",
             cure: "To \(command) the machine, run `ovm vm \(command) \(name)`.")
     }
 }

@@ -41,7 +41,7 @@ struct WebSocketOpening: Hashable, Sendable {
     static func upgradeRequired(_ path: String) -> APIRefusal {
         APIRefusal(
             .upgradeRequired, cause: "\(APIRefusal.shown(path)) accepts only WebSocket connections.",
-            cure: "Send GET with Connection: Upgrade, Upgrade: websocket and Sec-WebSocket-Version: 13, or use `ovm vm console`.")
+            cure: "Use `ovm vm console`, or a WebSocket client (protocol version 13).")
     }
 
     /// The head of the answer 101.
