@@ -78,7 +78,7 @@ struct MachineVolumeTests {
         #expect(try pool.task(task).state == .failed && pool.task(task).cause == "The disk is full. Delete something.")
         #expect(try pool.volume("a").state == .ready)
         guard case .failed(let cause) = try pool.volume("c").state else { return #expect(Bool(false)) }
-        #expect(cause.contains("Task \(task) ended before"))
+        #expect(cause.contains("Task \(task) failed or was cancelled"))
         let start = pool.scene.apply(.startMachine(machine.id))
         expectRefused(start, .noServerFits)
         #expect(Self.message(start).contains("cannot open the disk \"b\", which could not be created"))

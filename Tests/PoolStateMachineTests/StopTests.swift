@@ -64,7 +64,7 @@ struct StopTests {
         let forced = scene.apply(.stopMachine(id, force: true))
 
         #expect(asked?.endManner == .askThenDestroy(after: .seconds(60)))
-        #expect(scene.state.events.events.contains { $0.text.contains("If the guest has not shut down after 60 s, its domain will be") })
+        #expect(scene.state.events.events.contains { $0.text.contains("If the guest has not shut down after 60 s, it will be") })
         #expect(again == outcome)
         #expect(forced != outcome)
         #expect(scene.state.machines[id]?.endManner == .destroy)

@@ -120,7 +120,7 @@ import Testing
                 guard case .failed(let cause) = await client.perform(.createPaused(try specification(3, image: image))) else {
                     throw Missing()
                 }
-                #expect(cause.contains("is missing"))
+                #expect(cause.contains("was deleted"))
             }
         }
     }

@@ -1,5 +1,5 @@
 // Who did what, when and why.
-import { html, useContext } from "../base/preact.js";
+import { Component, html, useContext } from "../base/preact.js";
 import { get } from "../base/api.js";
 import { PoolContext } from "../base/pool.js";
 import { Empty, ProblemBox, Time, useReading } from "./basics.js";
@@ -20,6 +20,31 @@ const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 /** "operator anna" is what the log has. People know the name. */
 const who = (principal) => principal.replace(/^operator /, "");
 
+/** An event never changes, and a busy pool draws its 500 events ten times in a second. Only midnight adds the date to its time. */
+class EventRow extends Component {
+  shouldComponentUpdate({ event, today }) {
+    return event.message !== this.props.event.message || today !== this.props.today;
+  }
+
+  render({ event }) {
+    return html`
+      <li class=${BAD.test(event.kind) || /has the status Error/.test(event.message) ? "bad" : ""}>
+        <${Icon} name=${ICONS[event.target.split(" ")[0]] ?? "pool"} size=${16} />
+        <div>
+          <p>${event.message}</p>
+          <small>
+            <b>${who(event.principal)}</b> · <${Time} at=${event.time} />
+            ${event.reason && html`· “${event.reason}”`}
+          </small>
+        </div>
+        <a class="at" href=${`?at=${event.index}`} title="Show the pool at this moment">
+          ${event.index}
+        </a>
+      </li>
+    `;
+  }
+}
+
 /** At an earlier moment, the list ends with the events of that entry. */
 export function EventList({ query = {}, version, limit = 200 }) {
   const view = useContext(PoolContext);
@@ -38,24 +63,11 @@ export function EventList({ query = {}, version, limit = 200 }) {
         Nothing of this kind is stored.
       <//>
     `;
+  const today = new Date().toDateString();
   return html`
     <ol class="events">
       ${events.reverse().map((event) => html`
-        <li
-          key=${`${event.index}.${event.ordinal}`}
-          class=${BAD.test(event.kind) || /has the status Error/.test(event.message) ? "bad" : ""}>
-          <${Icon} name=${ICONS[event.target.split(" ")[0]] ?? "pool"} size=${16} />
-          <div>
-            <p>${event.message}</p>
-            <small>
-              <b>${who(event.principal)}</b> · <${Time} at=${event.time} />
-              ${event.reason && html`· “${event.reason}”`}
-            </small>
-          </div>
-          <a class="at" href=${`?at=${event.index}`} title="Show the pool at this moment">
-            ${event.index}
-          </a>
-        </li>
+        <${EventRow} key=${`${event.index}.${event.ordinal}`} event=${event} today=${today} />
       `)}
     </ol>
   `;

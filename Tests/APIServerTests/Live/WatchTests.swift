@@ -51,6 +51,18 @@ struct WatchTests {
         #expect(page.text.contains("id: \(index + 1)\ndata: "))
     }
 
+    @Test("a renamed group reaches the documents of its machines with the same index, and not only with the next review")
+    func renamesAtOnce() async throws {
+        let scene = try await TwoGroups().scene
+        var documents = LiveDocuments()
+        documents.update(to: PoolView(await scene.gateway.state, seenBy: .everything), master: nil, isReview: false)
+
+        _ = try await scene.send("PATCH", "/v1/groups/others", #"{"name": "rest"}"#)
+        documents.update(to: PoolView(await scene.gateway.state, seenBy: .everything), master: nil, isReview: false)
+
+        #expect(documents.machines.documents(after: .zero).contains { $0.group == "rest" })
+    }
+
     @Test("the first message names the objects that were deleted after the client read the lists", .timeLimit(.minutes(1)))
     func namesDeleted() async throws {
         let scene = try await Scene()
