@@ -304,7 +304,7 @@ struct CommandTests {
         #expect(again.contains("voter replacement  after 90s without contact"), "\(again)")
         #expect(impossible.isOneSentenceOfEach && impossible.errors.contains("1, 3, 5 or 7"), "\(impossible.errors)")
         #expect(nothing.status == 2 && nothing.errors.contains("--voter-replacement"), "\(nothing.errors)")
-        #expect(corrected.status == 0 && corrected.errors.hasPrefix("The pool's time is 20"), "\(corrected.errors)")
+        #expect(corrected.status == 0 && corrected.errors.hasPrefix("The pool's time is now 20"), "\(corrected.errors)")
         #expect(try output("event ls --kind setting-changed").contains("rack7"))
         let diff = try output("pool diff \(Int(index).map { $0 - 1 } ?? 0)..")
         #expect(diff.contains(#/overcommitRatio.*4.*6/#) && diff.contains(#/voterReplacementSeconds.*600.*90/#), "\(diff)")

@@ -57,8 +57,10 @@ struct RuleTests {
         #expect(decision.chosen == ServerID(2))
         #expect(
             Self.refusals(decision) == [
-                "alpha": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule \"pair\")",
-                "gamma": "kept-together: does not host db01 (on beta), which must stay together with this virtual machine (rule \"pair\")",
+                "alpha":
+                    "kept-together: does not host db01, which is on beta and must stay together with this virtual machine (rule \"pair\")",
+                "gamma":
+                    "kept-together: does not host db01, which is on beta and must stay together with this virtual machine (rule \"pair\")",
             ])
     }
 
@@ -105,7 +107,7 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.concession) == [
-                "breaks the soft rule \"pair\", because it does not host db01 (on gamma)",
+                "breaks the soft rule \"pair\", which asks for this virtual machine to run together with db01 on server gamma",
                 "breaks the soft rule \"spread\", because it hosts web01",
             ])
     }
@@ -144,7 +146,7 @@ struct RuleTests {
         #expect(texts.allSatisfy { !$0.isEmpty && !$0.contains("secret") })
         #expect(
             texts[0].hasSuffix("\(kind == .affinity ? "together with" : "apart from") this virtual machine (placement rule)"))
-        #expect(texts[2] == "cannot open /a, which another virtual machine uses")
+        #expect(texts[2] == "must not open /a, because another virtual machine uses that disk")
         #expect(decision.naming(machines: { _ in true }, rules: { _ in true }) == decision)
     }
 

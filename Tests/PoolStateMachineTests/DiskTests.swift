@@ -57,7 +57,7 @@ struct DiskTests {
         scene.observe(one, .stopped(.requested, cause: "It was stopped."))
 
         expectRefused(refused, .noServerFits)
-        #expect(Self.message(refused).contains("cannot open /OVS/a.img, which virtual machine one uses on server"))
+        #expect(Self.message(refused).contains("/OVS/a.img, because virtual machine one uses that disk"))
         #expect(Self.message(refused).contains("`ovm vm stop one`."))
         try scene.start(copy)
     }

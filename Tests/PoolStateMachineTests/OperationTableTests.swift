@@ -116,7 +116,10 @@ struct OperationTableTests {
                 guard case .refused(let refusal) = outcome else { continue }
                 let words = try #require(Self.participles[operation])
                 let verb = row.status == .error ? "has the status" : "is"
-                #expect(refusal.message.contains("cannot be \(words), because it \(verb) \(row.status.rawValue)"), "\(refusal.message)")
+                let needsNoDomain: [MachineOperation] = [.start, .resize, .changeDevices, .rename, .delete, .resetStatus]
+                let isBlockedByDomain = row.status == .error && needsNoDomain.contains(operation)
+                let obstacle = isBlockedByDomain ? "its domain still exists" : "it \(verb) \(row.status.rawValue)"
+                #expect(refusal.message.contains("cannot be \(words), because \(obstacle)"), "\(refusal.message)")
                 #expect(attempt.state.machines[id] == scene.state.machines[id])
             }
             #expect(attempt.state.inconsistency == nil)

@@ -97,7 +97,7 @@ struct OwnershipTests {
         let told = pool.scene.apply(.machine(.named(second), .start))
 
         expectRefused(refused, .noServerFits)
-        #expect(Self.message(refused)?.contains("which another virtual machine uses") == true)
+        #expect(Self.message(refused)?.contains("because another virtual machine uses") == true)
         #expect(Self.message(refused)?.contains("first") == false)
         expectRefused(taken, .machineNameTaken)
         #expect(Self.message(taken)?.contains("ovm vm show") == false)

@@ -104,8 +104,8 @@ struct SampleTests {
 
         #expect(
             error?.message == """
-                refused.cfg:4:9: A vm.cfg cannot contain code, such as the call os.popen(...). Write a string in quotes, a number or \
-                a list.
+                refused.cfg:4:9: A vm.cfg cannot contain code, such as the call os.popen(...). The value must be a number, a list or \
+                a quoted string.
                 """)
         #expect(error?.line == 4 && error?.column == 9 && error?.file == "refused.cfg")
     }

@@ -18,7 +18,7 @@ package struct DomainRestorer: Hashable, Sendable {
     /// The reason why a server may not open a session yet, and what to do.
     func obstacle(on server: ServerName) -> String {
         guard let switchOffCommand else {
-            return "The service \(name) is still restoring domains on server \(server). The agent continues when the service is done."
+            return "The agent is waiting until the service \(name) has restored its domains."
         }
         return """
             The service \(name) on server \(server) saves and restores domains outside the pool's control. After a reboot, a virtual \

@@ -88,13 +88,22 @@ extension VirtualMachine {
         guard !allowedOperations.contains(operation) else { return }
         if operation == .start, status == .suspended { throw refusalOfImage("started") }
         let server = placement.map { servers[$0.server] }
-        let place = server.map { whereabouts(on: $0) } ?? ""
         throw Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(operation.participle), because it \(status.predicate)\(place). \
+            Virtual machine \(name) cannot be \(operation.participle), because \(obstacle(to: operation, server)). \
             \(remedy(for: operation, server))
             """)
+    }
+
+    /// The words after "because", without the last full stop.
+    private func obstacle(to operation: MachineOperation, _ server: ServerView?) -> String {
+        guard let server else { return "it \(status.predicate)" }
+        // The status Error allows these operations. Only the domain that was kept prevents them.
+        if status == .error, [.start, .resize, .changeDevices, .rename, .delete, .resetStatus].contains(operation) {
+            return "its domain still exists on server \(server.name) after an error"
+        }
+        return "it \(status.predicate)\(whereabouts(on: server))"
     }
 
     /// The words after the status, without the last full stop.

@@ -29,7 +29,8 @@ extension MachineStep {
         machine.awaitedStart?.failures.append(FailedStart(server: placement.server, cause: short))
         let failures = machine.awaitedStart?.failures ?? []
         guard machine.awaitedStart?.isGivenUp == true else {
-            return endPlacement(.off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will retry the start."))
+            return endPlacement(
+                .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will try to start the machine again."))
         }
         let reasons = failures.enumerated()
             .map { "Attempt \($0.offset + 1) was on server \(servers[$0.element.server].name). \($0.element.cause)" }

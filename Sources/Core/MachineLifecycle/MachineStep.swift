@@ -65,10 +65,11 @@ package struct MachineStep: Sendable {
         endTask(.cancelled, cause: "A later task (\(kind.words)) replaced this task.")
         let server = server
         machine.placement?.order = MachineOrder(action, task: task, isWaiting: !server.isHeard)
-        let cause =
-            server.isHeard
-            ? "Server \(server.name) is \(doing)."
-            : "The virtual machine will be \(done) as soon as server \(server.name) is reachable again. \(server.cureOfSilence)"
+        let delay =
+            server.mustJoinAgain
+            ? "The virtual machine was not \(done), because server \(server.name) is unreachable."
+            : "The virtual machine will be \(done) as soon as server \(server.name) is reachable again."
+        let cause = server.isHeard ? "Server \(server.name) is \(doing)." : "\(delay) \(server.cureOfSilence)"
         tasks.append(.begin(task, kind, cause: cause, isWaiting: !server.isHeard))
         if machine.placement?.order?.status != nil { explain(cause, isNoted: false) }
     }
@@ -167,8 +168,9 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                The pool was recovered without server \(name). Keep that server switched off. Run `ovm server declare-dead \(name)`, then \
-                `ovm server remove \(name)`. Afterwards, the server can join again with an empty data directory.
+                Do not wait for server \(name), because `ovm pool recover` has locked it out. If that server is still on, switch it off. \
+                Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. Afterwards, the server can join again with an \
+                empty data directory.
                 """
         }
         let start = "Start the agent of server \(name) (`systemctl start ovm-agent`)"
@@ -177,6 +179,11 @@ package struct ServerView: Sendable {
 
     /// `cureOfSilence` for a text that has not mentioned the silence yet.
     package var silenceAndCure: String { mustJoinAgain ? cureOfSilence : "Server \(name) does not respond. \(cureOfSilence)" }
+
+    /// `cureOfSilence` for a task that the silence has interrupted.
+    package var cureOfInterruption: String {
+        mustJoinAgain ? cureOfSilence : "The task continues when the server is back. \(cureOfSilence)"
+    }
 }
 
 /// The pool's servers by number.

@@ -19,8 +19,8 @@ extension VirtualMachine {
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
             cause: """
-                Server \(step.server.name) became unreachable during the \(order.action.noun), so the result is unknown. The task \
-                continues when the server is back. \(step.server.cureOfSilence)
+                Server \(step.server.name) became unreachable during the \(order.action.noun), so the result is unknown. \
+                \(step.server.cureOfInterruption)
                 """)
         return step
     }
@@ -54,7 +54,7 @@ extension VirtualMachine {
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
         let loss =
             placement.image == nil
-            ? "" : " A resume was in progress, so the saved memory may be outdated. The next start will boot the guest from its disks."
+            ? "" : " The machine was being resumed and has lost its saved memory. The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step
     }

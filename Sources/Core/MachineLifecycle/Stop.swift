@@ -62,7 +62,7 @@ extension VirtualMachine {
     package func leaveImage(_ event: String, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
-        step.forget(image, "Server \(servers[image.server].name) \(event), so the unused file was not deleted.")
+        step.forget(image, "The image was not deleted, because server \(servers[image.server].name), which wrote it, \(event).")
         return step
     }
 
@@ -98,7 +98,9 @@ extension MachineStep {
     mutating func discard(_ image: SuspendedImage, _ task: TaskID) {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
-        guard server.isHeard else { return forget(image, "Server \(server.name) is unreachable, so the unused file was not deleted.") }
+        guard server.isHeard else {
+            return forget(image, "The image was not deleted, because server \(server.name), which wrote it, is unreachable.")
+        }
         explain("Server \(server.name) is deleting the memory image.")
     }
 
@@ -108,7 +110,10 @@ extension MachineStep {
         explain("The guest can no longer be resumed from its memory image. \(rest)", isNoted: false)
         note(
             .machineImageDiscarded,
-            "Virtual machine \(machine.name) was stopped, so its memory image on \(image.storage(servers)) is no longer valid. \(rest)")
+            """
+            The suspended virtual machine \(machine.name) was stopped, so its memory image on \(image.storage(servers)) is no longer \
+            needed. \(rest)
+            """)
     }
 }
 

@@ -125,13 +125,13 @@ package struct DiskHolder: Hashable, Sendable {
         self.hasOtherPath = hasOtherPath
     }
 
-    /// The use of the disk, as a text that follows the path and "which".
+    /// The use of the disk, as a text that follows the path and "because".
     package var words: String {
         switch (machine, isSuspended) {
-        case (let machine?, true): "the suspended virtual machine \(machine) still uses"
-        case (let machine?, false): "virtual machine \(machine) uses on server \(name)"
-        case (nil, true): "a suspended virtual machine still uses"
-        case (nil, false): "another virtual machine uses"
+        case (let machine?, true): "the suspended virtual machine \(machine) still uses that disk"
+        case (let machine?, false): "virtual machine \(machine) uses that disk"
+        case (nil, true): "a suspended virtual machine still uses that disk"
+        case (nil, false): "another virtual machine uses that disk"
         }
     }
 }

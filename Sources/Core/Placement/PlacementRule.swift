@@ -83,7 +83,8 @@ package struct RuleConflict: Hashable, Sendable {
             return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
                 ?? "hosts a virtual machine that must stay apart from this virtual machine \(reason)"
         case .affinity:
-            return machinesWithPlace.map { "does not host \($0), which must stay together with this virtual machine \(reason)" }
+            let place = onlyServer.map { "is on \($0) and " } ?? ""
+            return machines.map { "does not host \($0), which \(place)must stay together with this virtual machine \(reason)" }
                 ?? "does not host the virtual machines that must stay together with this virtual machine \(reason)"
         }
     }
@@ -93,15 +94,14 @@ package struct RuleConflict: Hashable, Sendable {
         let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft rule"
         switch kind {
         case .antiAffinity: return "breaks \(rule)" + (machines.map { ", because it hosts \($0)" } ?? "")
-        case .affinity: return "breaks \(rule)" + (machinesWithPlace.map { ", because it does not host \($0)" } ?? "")
+        case .affinity:
+            let place = onlyServer.map { " on server \($0)" } ?? ""
+            return "breaks \(rule)" + (machines.map { ", which asks for this virtual machine to run together with \($0)\(place)" } ?? "")
         }
     }
 
     /// The names of the machines. Nil if the reader may not see them.
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more" : "\($0)" } }
-    private var machinesWithPlace: String? {
-        guard let machine, let server else { return machines }
-        let others = count > 2 ? " and \(count - 1) other machines" : count == 2 ? " and one other machine" : ""
-        return "\(machine) (on \(server))\(others)"
-    }
+    /// The server of the other machine, if there is only one. Several machines may be on several servers.
+    private var onlyServer: ServerName? { count == 1 ? server : nil }
 }

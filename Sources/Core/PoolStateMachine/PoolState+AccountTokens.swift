@@ -95,11 +95,8 @@ extension PoolState {
         // A stolen password may have opened the other sessions.
         changed.tokens.removeAll { $0.isSession && $0.number != used }
         let words = password == nil ? "no longer has a password" : "has a new password"
-        try change(
-            changed, .accountPasswordChanged,
-            """
-            Account \(account.name) \(words). Its \(changed.tokens.contains { $0.isSession } ? "other " : "")login sessions have ended.
-            """, entry)
+        let exception = changed.tokens.contains { $0.isSession } ? ", except the one that made this change" : ""
+        try change(changed, .accountPasswordChanged, "Account \(account.name) \(words). Its login sessions have ended\(exception).", entry)
     }
 
     private func checkIsActive(_ account: Account) throws(Refused) {

@@ -136,7 +136,8 @@ extension PoolState {
         var changed = account
         changed.role = role
         changed.seesWholePool = seesWholePool
-        let part = role == .viewer ? (seesWholePool ? " for the whole pool" : " for its groups") : ""
+        let scope = seesWholePool ? "the whole pool" : "only its own virtual machines and those of its groups"
+        let part = role == .viewer ? " and can see \(scope)" : ""
         let previous = role == account.role ? "" : " The previous role was \(account.role.word)."
         try change(
             changed, .accountChanged,
@@ -195,8 +196,15 @@ extension PoolState {
     private func check(_ identity: ExternalIdentity) throws(Refused) {
         let limit = PoolLimits.externalIdentityBytes
         guard limit.contains(identity.issuer.utf8.count), limit.contains(identity.subject.utf8.count) else {
-            let value = limit.contains(identity.subject.utf8.count) ? "issuer in sso.json" : "identity for `--sso`"
-            throw Refused(.invalidValue, "The \(value) must be 1 to \(limit.upperBound) bytes long. Correct it.")
+            guard limit.contains(identity.subject.utf8.count) else {
+                throw Refused(.invalidValue, "The identity for `--sso` must be 1 to \(limit.upperBound) bytes long. Correct it.")
+            }
+            throw Refused(
+                .invalidValue,
+                """
+                This server's single sign-on settings are not valid. In the file sso.json in its data directory, set `issuer` to an \
+                address of at most \(limit.upperBound) bytes.
+                """)
         }
         if let other = account(withIdentity: identity) {
             throw Refused(

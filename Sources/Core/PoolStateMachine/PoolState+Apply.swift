@@ -135,17 +135,14 @@ extension PoolState {
             return .refused(
                 PoolRefusal(
                     .alreadyAnswered,
-                    """
-                    This command arrived too late, so the pool ignored it. An earlier attempt may already have made the change. Check \
-                    whether the change was made. If not, try again.
-                    """))
+                    "The pool ignored a delayed copy of this request. Check whether the change was made. If not, try again."))
         }
         // Limits the step, so that one entry cannot use up the numbers of a member.
         guard request.sequence - history.firstOutstanding < PoolLimits.requestStep else {
             return .refused(
                 PoolRefusal(
                     .tooManyRequests,
-                    "The agent gave this command a wrong sequence number. Restart the agent on the server that you sent the command to."))
+                    "The change was not made, because of an internal error. Restart the agent on the server that you sent the change to."))
         }
         if let outcome = history.outcomes[request.sequence] { return outcome }
         // Removes the history from the dictionary first. Otherwise `forget` would change a copy.

@@ -140,12 +140,14 @@ extension PoolState {
     /// Describes a decision, for a text that is stored with the machine.
     func explain(_ decision: PlacementDecision, beside machine: VirtualMachine) -> String {
         let shown = shown(decision, to: sight(beside: machine))
-        let scores = shown.verdicts.prefix(4).compactMap { verdict -> String? in
+        let scores = shown.verdicts.prefix(4).compactMap { verdict -> (share: String, server: ServerName)? in
             guard case .score(let score) = verdict.finding else { return nil }
-            return "\(verdict.name) \(score.smallest / 10_000) %"
+            return ("\(score.smallest / 10_000) %", verdict.name)
         }
+        let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
+        let comparison = others.isEmpty ? "" : ", compared with \(Self.enumeration(others))"
         let broken = shown.verdicts.first?.brokenRules.map { ". The chosen server \($0.concession)" } ?? []
-        return "Resources that would stay free on each server: \(scores.joined(separator: ", "))\(broken.joined())"
+        return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken.joined())"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.

@@ -160,7 +160,8 @@ extension PoolState {
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append("The pool now waits \(now) s before it reassigns the vote of an unreachable server. The old wait was \(before) s.")
+            texts.append(
+                "Voting servers elect the master. The pool now replaces an unreachable one after \(now) s instead of \(before) s.")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")

@@ -100,8 +100,8 @@ extension PoolState {
         if let server {
             guard !server.isReachable else { return "Server \(server.name) \(deed) \(object)." }
             return """
-                Server \(server.name) became unreachable while working on \(object), so the result is unknown. The task continues when the \
-                server is back. \(directory[server.id].cureOfSilence)
+                Server \(server.name) became unreachable while working on \(object), so the result is unknown. \
+                \(directory[server.id].cureOfInterruption)
                 """
         }
         if let only = job.onlyServer { return "The task waits for server \(directory[only].name)." }

@@ -132,10 +132,7 @@ extension PoolState {
     private mutating func noteGone(_ stray: StrayDomain, on id: ServerID, _ entry: PoolEntry) {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
-        let end = """
-            Virtual machine \(machine.name) no longer runs outside the pool's control on server \(server.name), where it was domain \
-            \(stray.domain).
-            """
+        let end = "The unmanaged domain of virtual machine \(machine.name) has stopped (domain \(stray.domain) on server \(server.name))."
         let result =
             machine.placement.map { "Only the pool's own copy on server \(directory[$0.server].name) remains." }
             ?? "The pool can start the machine again."

@@ -20,12 +20,12 @@ extension PoolState {
             return PlannedContent(origin: definition.origin, size: size, space: size)
         case .copy(let original, let size): return try copy(of: original, size: size, definition, in: repository, entry)
         case .upload(let bytes, _):
-            try require(kind, among: [.disk, .iso, .package], of: name, "uploaded")
+            try require(kind, among: [.disk, .iso, .package], of: name, "created from an upload")
             let size = Mebibytes(Int(clamping: max(0, bytes) / (1 << 20) + (max(0, bytes) % (1 << 20) > 0 ? 1 : 0)))
             try check(size, of: name)
             return PlannedContent(origin: definition.origin, size: size, space: size)
         case .download(let url, _):
-            try require(kind, among: [.disk, .iso, .package], of: name, "downloaded")
+            try require(kind, among: [.disk, .iso, .package], of: name, "created from a URL")
             try check(url, entry)
             return PlannedContent(origin: definition.origin, size: .zero, space: .zero)
         case .imported(let package, let member): return try imported(from: package, member, definition, entry)

@@ -90,8 +90,8 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            A virtual machine already has a disk with the path \(PoolLimits.bounded(path)). Choose another name for the new \
-            \(volume.kind.noun).
+            The pool would store "\(volume.name)" as \(PoolLimits.bounded(path)), but a virtual machine already has a disk with that \
+            path. Choose another name.
             """)
     }
 

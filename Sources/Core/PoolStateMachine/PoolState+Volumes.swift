@@ -143,12 +143,12 @@ extension PoolState {
                 """)
         }
         guard volume.kind != .disk, !volume.isFirstBoot else {
-            let reason = volume.isFirstBoot ? "holds the first-boot settings of one virtual machine" : "is a virtual machine disk"
+            let reason = volume.isFirstBoot ? ", because it holds the first-boot settings of one virtual machine" : ""
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved, because it \(reason). To share a virtual machine with all accounts, create a \
-                template from it and approve the template.
+                \(volume.subject) cannot be approved for use by all accounts\(reason). Instead, create a template from the virtual \
+                machine, and approve the template.
                 """)
         }
         if isApproved { try requireReady(volume) }

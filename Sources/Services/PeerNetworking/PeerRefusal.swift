@@ -29,11 +29,11 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherPool: "the other server belongs to another pool"
         case .anotherGeneration(true): "the pool was recovered without this server (`ovm pool recover`)"
         case .anotherGeneration(false):
-            "the pool was recovered without the other server. Join that server again with an empty data directory"
+            "`ovm pool recover` has locked the other server out. Join that server again with an empty data directory"
         case .replaced: "a newer connection replaced this one"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
-        case .unreadableFrame(let reason): reason
+        case .unreadableFrame(let reason): "the other side sent a message that this agent cannot read. \(reason)"
         case .introducedWrongly: "the other side sent an unexpected message, or data that does not match its certificate"
         case .tooManyConsoles: "this agent has reached its limit of consoles"
         case .tooOld(let version, let oldest):

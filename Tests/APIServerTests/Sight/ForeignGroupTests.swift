@@ -94,7 +94,7 @@ struct ForeignGroupTests {
         let mallory = try await pool.scene.send("POST", "/v1/vms/thief/start", as: "mallory")
         let admin = try await pool.scene.send("POST", "/v1/vms/thief/start")
 
-        #expect(mallory.status == 409 && mallory.text.contains("/OVS/ledger.img, which another virtual machine uses"))
+        #expect(mallory.status == 409 && mallory.text.contains("/OVS/ledger.img, because another virtual machine uses"))
         #expect(!mallory.text.contains("payroll"))
         #expect(admin.status == 409 && admin.text.contains("virtual machine payroll-db uses"))
     }

@@ -35,8 +35,8 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If the folder is not a repository, delete the file. \
-                If the folder is a repository, write its identity (from `ovm storage show`) into the file: {"identity": "UUID"}.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` does not list this storage, delete the \
+                file. Otherwise write the identity from `ovm storage show` into the file: {"identity": "UUID"}.
                 """)
         }
         return identity

@@ -28,7 +28,7 @@ final class OpenFile: Sendable {
     }
 
     func setLength(_ bytes: Int64) throws(StorageStop) {
-        guard ftruncate(descriptor, off_t(bytes)) == 0 else { throw .system("resize \(path)", errno) }
+        guard ftruncate(descriptor, off_t(bytes)) == 0 else { throw .system("allocate \(path)", errno) }
     }
 
     /// Writes all bytes at `offset`.

@@ -34,16 +34,16 @@ extension XenRefusal {
     ) throws(XenRefusal) -> Device {
         // A C string ends at its first zero byte.
         guard !element.utf8.contains(0) else {
-            throw XenRefusal(cause: "The device settings contain a zero byte.", cure: "Remove the zero byte.")
+            throw XenRefusal(cause: "Its settings contain a zero byte.", cure: "Remove the zero byte.")
         }
         do throws(DomainConfigurationError) { return try read(element) } catch {
-            throw XenRefusal(cause: "The device settings cannot be read. \(error.cause)", cure: error.cure)
+            throw XenRefusal(cause: error.cause, cure: error.cure)
         }
     }
 
     fileprivate static func configuration(of settings: DomainSettings) throws(XenRefusal) -> DomainConfiguration {
         do throws(DomainConfigurationError) { return try DomainConfigurationText.parse(settings.canonicalText(), file: "vm.cfg") } catch {
-            throw XenRefusal(cause: "The device settings cannot be read. \(error.cause)", cure: error.cure)
+            throw XenRefusal(cause: error.cause, cure: error.cure)
         }
     }
 }

@@ -20,7 +20,7 @@ extension XenHypervisor {
         let file = ImageFile(image, own: imageFolder)
         let store = try XenStore(library)
         if try isSuspended(domain, what, context) {
-            guard !isSent(domain, store) else { throw XenFailure(what, reason: "The domain is already suspended for a migration.") }
+            guard !isSent(domain, store) else { throw XenFailure(what, reason: "An earlier migration or suspend has not finished.") }
             // An agent may have ended after it finished the image. The file has its final name only if it is complete.
             if imagePath(of: domain, store) == file.path, file.isWhole {
                 do throws(FileFailure) { return try file.syncName() } catch { throw XenFailure(what, reason: error.reason) }
@@ -88,12 +88,13 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "was deleted, or an earlier resume has used it up" : "cannot be opened: \(String(cString: strerror(errno)))"
+                ? "was deleted, or an earlier resume has used it up. If you cannot get the image back"
+                : "cannot be opened: \(String(cString: strerror(errno))). Fix that, then resume again. If you cannot fix it"
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause). If you cannot get the image back, power the machine off with \
-                    `ovm vm stop NAME --force`, then start it. The guest loses its unsaved data.
+                    The memory image \(file.path) \(cause), power the machine off with `ovm vm stop NAME --force`, then start it. \
+                    The guest loses its unsaved data.
                     """)
         }
         defer { close(descriptor) }
@@ -140,8 +141,6 @@ extension XenHypervisor {
             }
         }
     }
-
-    func remove(_ image: DomainImage, _ what: String) throws(XenFailure) { try remove(ImageFile(image, own: imageFolder).path, what) }
 
     private func remove(_ path: String, _ what: String) throws(XenFailure) {
         do throws(FileFailure) { try ImageFile(path: path).remove() } catch { throw XenFailure(what, reason: error.reason) }

@@ -28,7 +28,9 @@ extension XenHypervisor {
             if let uuid { try XenStore(library).remove(OwnershipRecord.buildingPath(of: uuid)) }
         case .suspend(let domain, let image): try suspend(domain, to: image, operation.words, context)
         case .unsuspend(let domain): try unsuspend(domain, operation.words, context)
-        case .removeImage(let image): try remove(image, operation.words)
+        case .removeImage(let image):
+            // The pool's event already names the failed action, so only the reason is reported.
+            do throws(FileFailure) { try ImageFile(image, own: imageFolder).remove() } catch { return .failed(cause: error.reason) }
         case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "The two servers are not connected.")
         case .dumpCore(let domain): return .dumped(path: try dumpCore(of: domain, operation.words, context))
         }
@@ -46,7 +48,7 @@ extension XenHypervisor {
         let uuid = Self.uuid(of: info)
         library.libxl.libxl_dominfo_dispose(&info)
         guard ownership(of: domain, uuid, try XenStore(library)) != nil else {
-            throw XenFailure(what, reason: "The domain is unmanaged, so ovm does not change it. Check it on its server with `xl list`.")
+            throw XenFailure(what, reason: "The domain was not started by ovm. Check it on its server with `xl list`.")
         }
         return uuid
     }

@@ -118,7 +118,7 @@ struct DiskSpecificationReader {
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else if isFree(.virtualDevice) && Self.looksLikeDevice(value) {
-                note("The disk has no format, so raw is used. For xl, write raw after the path, as in /OVS/a.img,raw,xvda,w.")
+                note("The disk has no format, so ovm assumes `raw`. If you also use xl, add the format, as in /OVS/a.img,raw,xvda,w.")
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else {
@@ -137,7 +137,7 @@ struct DiskSpecificationReader {
             placed.insert(.access)
             try setAccess(value)
         } else if hasPrefix && !given.contains(.backend) {
-            note("ovm reads \(DisplayText.quoted(value)) as the disk's backend domain, as xm does. For xl, write backend=DOMAIN.")
+            note("ovm reads \(DisplayText.quoted(value)) as the disk's backend domain. If you also use xl, write backend=DOMAIN.")
             disk.backendDomain = try once(.backend, nil, value)
         } else {
             throw refusal(

@@ -101,12 +101,12 @@ extension DomainConfiguration {
         } catch {
             throw DeviceEditRefusal(
                 kind: .malformed, cause: "That device would make the vm.cfg too large or invalid.",
-                cure: "Detach unused devices, or shorten the device's description.")
+                cure: "Detach unused devices, or shorten the vm.cfg with `ovm vm edit`.")
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "That device cannot be written to the vm.cfg without changing its meaning.",
-                cure: "Remove unusual characters and options from the device's description.")
+                kind: .malformed, cause: "The device's path or options contain something that a vm.cfg cannot store.",
+                cure: "Leave out unusual characters and options, then try again.")
         }
     }
 }

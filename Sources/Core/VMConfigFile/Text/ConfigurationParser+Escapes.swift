@@ -29,7 +29,7 @@ extension ConfigurationParser {
             let length = byte == UInt8(ascii: "u") ? 4 : 8
             try append(digits: length...length, radix: 16, asScalar: true, startedAt: position, to: &bytes)
         default:
-            warnings.add("The escape sequence is unknown. Its backslash is kept, as in Python, but xl would refuse the text.", at: position)
+            warnings.add("A backslash starts an unknown escape sequence. ovm keeps the backslash, but xl would refuse it.", at: position)
             bytes.append(UInt8(ascii: "\\"))
         }
     }
@@ -80,7 +80,7 @@ extension ConfigurationParser {
 
     private func refuseEscape(at position: SourcePosition) -> DomainConfigurationError {
         refusal(
-            at: position, cause: "The escape sequence is not valid.",
-            cure: "Write a complete character code other than zero, such as \\x41, \\101 or \\u0041. For a backslash, write \\\\.")
+            at: position, cause: "A backslash in the text starts an invalid character code.",
+            cure: "If you mean the backslash itself, double it. Otherwise write a complete code other than zero, such as \\x41.")
     }
 }

@@ -35,11 +35,10 @@ extension ConfigurationParser {
         if name == "lambda" || name == "not" {
             return refuse(code: "the Python keyword `\(shown)`", at: position)
         }
-        return refusal(
-            at: position, cause: "The word \(shown) is not in quotes.", cure: "Write a string in quotes, a number or a list.")
+        return refusal(at: position, cause: "The word \(shown) is not in quotes.", cure: "Put quotes around it.")
     }
 
-    static let literalCure = "Write a string in quotes, a number or a list."
+    static let literalCure = "The value must be a number, a list or a quoted string."
     private static let statementCure = "Write only lines of the form KEY = value."
 
     private func refuse(
@@ -60,10 +59,10 @@ extension ConfigurationParser {
             code.scanner = start
             let refused = code.refuseCode()
             return refusal(at: start.position, cause: refused.cause, cure: Self.statementCure)
+        case UInt8(ascii: "="):
+            return refusal(at: scanner.position, cause: "The key `\(shown)` is followed by \"==\".", cure: "Write only one \"=\".")
         default:
-            return refusal(
-                at: scanner.position, cause: "The key `\(shown)` is not followed by a single \"=\".",
-                cure: "Write KEY = value or KEY += value.")
+            return refusal(at: scanner.position, cause: "The \"=\" after the key `\(shown)` is missing.", cure: "Write KEY = value.")
         }
     }
 

@@ -35,7 +35,7 @@ extension ConfigurationParser {
         }
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw refusal(
-                at: position, cause: "The escape sequences in the string are not valid UTF-8.",
+                at: position, cause: "The string has backslash codes that are not valid UTF-8.",
                 cure: "Write the characters directly, or as \\uHHHH.")
         }
         return ConfigurationValue(.text(text), at: position)

@@ -8,7 +8,7 @@ struct WatchOption: ParsableArguments {
         help: ArgumentHelp(
             "Refresh the output whenever the pool changes, until Ctrl-C.",
             discussion: "`--watch 5` refreshes every 5 seconds instead.", valueName: "seconds"),
-        transform: WatchRhythm.init(text:))
+        transform: WatchRhythm.init(wordAfterWatch:))
     var watch: WatchRhythm?
 }
 
@@ -19,11 +19,17 @@ enum WatchRhythm: Hashable, Sendable, CustomStringConvertible {
 
     init(text: String) throws {
         guard let count = QuantityText.seconds(text), (1...86_400).contains(count) else {
-            throw ValidationError(
-                "Enter an interval from 1s to 1d, such as --watch 5s. To watch without an interval, put --watch at the end of the command."
-            )
+            throw ValidationError("Enter an interval from 1s to 1d, such as 5s.")
         }
         self = .seconds(count)
+    }
+
+    /// The parser also passes a name that follows `--watch`, as in `ovm vm show --watch web01`.
+    init(wordAfterWatch word: String) throws {
+        if word.first?.isLetter == true, QuantityText.seconds(word) == nil {
+            throw ValidationError("--watch took \(word) as its interval. If \(word) is a name, put it before --watch.")
+        }
+        try self.init(text: word)
     }
 
     /// The interval; nil to repeat after each event of the pool.

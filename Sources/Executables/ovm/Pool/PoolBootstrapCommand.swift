@@ -30,8 +30,8 @@ struct ServerOptions: ParsableArguments {
     @Option(
         name: .customLong("storage-root"),
         help: ArgumentHelp(
-            "A storage root: a folder in which virtual disks are allowed. Repeatable (default: /OVS, /dev and /srv).",
-            discussion: "Repositories (see `ovm storage add`) do not need a storage root.",
+            "A storage root: a folder for virtual disks that are not in a repository. Repeatable (default: /OVS, /dev and /srv).",
+            discussion: "For example, a vm.cfg with the disk /data/web01.img needs `--storage-root /data`.",
             valueName: "folder"),
         completion: .directory)
     var storageRoots: [String] = []

@@ -48,7 +48,7 @@ extension PoolState {
             guard number > 0, let server = servers[ServerID(number)], !server.isRemoved, server.key == key else {
                 throw APIRefusal(
                     .unauthenticated,
-                    cause: "You are using a server's certificate that this pool does not accept.",
+                    cause: "You identified yourself with the certificate of a server that is not in this pool.",
                     cure: "Join that server to the pool again, or log in with an account: `ovm login`.")
             }
             return .server(server.id)

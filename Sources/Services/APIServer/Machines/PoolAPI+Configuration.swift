@@ -162,7 +162,7 @@ extension PoolAPI {
             throw APIRefusal(
                 .badConfiguration,
                 cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
-                cure: "Open the vm.cfg with `ovm vm edit`. \(error.cure)")
+                cure: "\(error.cure) To edit the vm.cfg, use `ovm vm edit`.")
         }
     }
 }

@@ -96,7 +96,7 @@ extension PoolAPI {
                 cure: "Request a shorter range.")
         case .unreadable(let message):
             return APIRefusal(
-                .internalError, cause: "This server cannot read the pool's history. \(message)",
+                .internalError, cause: "The pool's history is not available on this server. \(message)",
                 cure: "Meanwhile, send the request to another server.")
         }
     }

@@ -29,7 +29,11 @@ extension PoolAPI {
     func declareServerDead(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let declaration = try RequestDocumentReading.read(DeclareDeadRequest.self, from: body)
-        try Self.check(Int(clamping: declaration.session), "server's session number", 1...Int.max)
+        guard declaration.session > 0 else {
+            throw APIRefusal(
+                .badRequest, cause: "The field `session` in the request cannot be 0.",
+                cure: "Use the value that `GET /v1/servers/NAME` shows as `session.number`.")
+        }
         let written = try await write(
             .server(try Self.server(request), .declareDead(SessionNumber(declaration.session))), for: request, body: body)
         let read = try await look(.stale, seenBy: written.sight, about: request.subject, Self.outlook(of: request))

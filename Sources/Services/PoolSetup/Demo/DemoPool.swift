@@ -108,7 +108,8 @@ package final class DemoPool {
             }
             try await Task.sleep(for: .milliseconds(20))
         }
-        throw DemoError("The demo waited too long for \(what). \(last.isEmpty ? "Look at the agents' logs in \(settings.folder)." : last)")
+        let detail = last.isEmpty ? "" : " The demo's last request to the pool failed with this error:\n  \(last)"
+        throw DemoError("The demo waited too long for \(what). Look at the agents' logs in \(settings.folder).\(detail)")
     }
 
     func makeClient() throws {

@@ -21,8 +21,8 @@ struct AccountSetCommand: AsyncParsableCommand {
             If you make several changes and the command fails, some changes may still have been applied. Check the result with `ovm \
             account show NAME`.
 
-            To find the ID for --sso, have the person run `ovm login --sso`. If no account has that ID, the error shows the ID after the \
-            word 'subject'.
+            --sso needs the person's single sign-on ID. To get the ID, ask the person to try `ovm login --sso`. The login will fail, \
+            and its error message shows the ID after the word 'subject'.
 
               ovm account set anna --role manager
               ovm account set anna --add-group billing --remove-group shop

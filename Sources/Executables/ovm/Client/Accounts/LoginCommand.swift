@@ -94,8 +94,13 @@ struct LoginCommand: AsyncParsableCommand {
                 throw ClientError.badAnswer(cause: "The server \(address) has the key \(key), which does not match --server-key.")
             }
         } else {
-            Console.note("The server \(address) has the key\n  \(key)\n")
-            Console.note("Compare this key with the one from your administrator, or from `ovm server show NAME` on the server.\n")
+            Console.note(
+                """
+                The server \(address) has the key
+                  \(key)
+                Compare it with the key from your administrator, or from `ovm server show NAME` on that server.
+
+                """)
             guard Console.answer(to: "If both keys are the same, type yes: ") == "yes" else {
                 Console.complain("The key was not confirmed, so nothing was sent. Check the key, then confirm it with --server-key KEY.")
                 throw ExitCode(1)

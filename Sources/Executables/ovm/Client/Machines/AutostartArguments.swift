@@ -19,7 +19,7 @@ struct AutostartArguments: ParsableArguments {
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "How long this virtual machine must run before those with a higher --start-order start (0s to 10m; default: 0s).",
+            "Virtual machines later in the start order wait until this one has run for this time (0s to 10m; default: 0s).",
             valueName: "time"))
     var startDelay: DelayArgument?
 

@@ -8,7 +8,7 @@ struct FirstBootArguments: ParsableArguments {
         help: ArgumentHelp("A file with public SSH keys, which cloud-init installs in the guest. Repeatable.", valueName: "file"),
         completion: .file(extensions: ["pub"]))
     var sshKey: [String] = []
-    @Option(help: ArgumentHelp("The IP address that cloud-init sets, such as 10.0.0.7/24 (default: DHCP).", valueName: "address/prefix"))
+    @Option(help: ArgumentHelp("The static IP address that cloud-init sets, such as 10.0.0.7/24.", valueName: "address/prefix"))
     var ip: String?
     @Option(help: ArgumentHelp("The guest's gateway.", valueName: "address"))
     var gateway: String?

@@ -13,8 +13,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             --preferred limits the servers that a virtual machine may run on; --preferred "" allows all servers. If you have copied a \
             virtual machine's local disks to another server, set --preferred to that server.
 
-            `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). If a virtual machine is in a \
-            rule because of a tag, use `ovm vm tag rm` instead of --remove-rule.
+            `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
+            of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
 
             After a server loses power, the pool restarts the virtual machines that were running there. Those with --start-order 0 start \
             first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay 30s`, virtual machines with --start-order 2 \
@@ -49,7 +49,11 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var force = false
     @Option(help: ArgumentHelp("The number of virtual CPUs.", valueName: "count"))
     var vcpus: Int?
-    @Option(help: ArgumentHelp("Run the virtual machine only on these servers.", valueName: "server,server"), completion: .serverLists)
+    @Option(
+        help: ArgumentHelp(
+            "The servers that may run the virtual machine. This is a strict limit, with no fallback to other servers.",
+            valueName: "server,server"),
+        completion: .serverLists)
     var preferred: NameListArgument?
     @Option(help: ArgumentHelp("Rules to add the virtual machine to.", valueName: "rule,rule"), completion: .ruleLists)
     var addRule: NameListArgument?
@@ -59,7 +63,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     @OptionGroup var configured: ConfiguredArguments
     @Option(help: ArgumentHelp("The account that the virtual machine belongs to.", valueName: "account"), completion: .accountNames)
     var owner: String?
-    @Option(help: ArgumentHelp("The group that shares the virtual machine.", valueName: "group"), completion: .groupNames)
+    @Option(help: ArgumentHelp("Share the virtual machine with this group.", valueName: "group"), completion: .groupNames)
     var group: String?
 
     func validate() throws {

@@ -15,6 +15,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create web02 --template debian12 --disk 80G --ssh-key key.pub --start
               ovm vm create web03 --template debian12 --ip 10.0.0.7/24 --gateway 10.0.0.1
 
+            Without --ip, a guest with cloud-init gets its IP address by DHCP.
+
             With -f, you supply your own vm.cfg, and the pool stores it unchanged. Only administrators may use settings that give access \
             to the server itself, such as a disk /dev/sda.
 
@@ -39,12 +41,14 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     @Flag(help: "Start the new virtual machine as soon as its disks are ready.")
     var start = false
     @Option(
-        help: ArgumentHelp("Run the virtual machine only on these servers (default: any server).", valueName: "server,server"),
+        help: ArgumentHelp(
+            "The servers that may run the virtual machine (default: all). This is a strict limit, with no fallback to other servers.",
+            valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?
     @OptionGroup var autostart: AutostartArguments
     @Option(
-        help: ArgumentHelp("The group that shares the virtual machine (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("Share the virtual machine with this group (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 
@@ -148,11 +152,11 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. On other storage, stop the \
             original first. A clone of a running virtual machine boots as it would after a power cut.
 
-            The clone gets new MAC addresses, but has the original's host name and static IP address. Change the host name and the IP \
-            address before you run both guests on the same network.
+            The clone gets new MAC addresses. By default, it keeps the original's host name and static IP address. Change both before \
+            you run the two guests on the same network.
 
-            If the guest has cloud-init, --ip sets the new address. With --ip, --dns or --ssh-key, cloud-init also sets the host name to \
-            the clone's name.
+            If the guest has cloud-init, use --ip to give the clone its own address. The clone's name then also becomes its host name. \
+            If you use --dns or --ssh-key without --ip, the host name changes too, and the clone gets its address by DHCP.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start

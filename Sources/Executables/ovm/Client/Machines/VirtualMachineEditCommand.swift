@@ -11,8 +11,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Save the file and close the editor to apply your \
             changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
 
-            If the pool refuses your version, the command saves it in a file and tells you how to continue. The pool also refuses your \
-            version if somebody else has changed the vm.cfg while you were editing.
+            If the pool refuses your edits, the command saves them in a file and tells you how to continue. The pool also refuses your \
+            edits if somebody else has changed the vm.cfg while you were editing.
 
               ovm vm edit web01
               EDITOR=nano ovm vm edit web01 --reason "new network"
@@ -27,7 +27,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     var file: String?
     @Option(
         help: ArgumentHelp(
-            "With --file: the version that the failed edit printed. It prevents overwriting a newer vm.cfg.", valueName: "version"))
+            "With --file: the version ID of the vm.cfg that you started from. A failed edit prints this ID.",
+            discussion: "If the vm.cfg has changed since then, the pool refuses your edits.", valueName: "version"))
     var basedOn: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 
@@ -89,8 +90,8 @@ private struct Draft {
         }
         Console.complain(
             """
-            Somebody else changed the vm.cfg of \(machine) while you were editing, so your edits were not applied. Your version is saved \
-            in \(path). Run `ovm vm edit \(machine)` again, and copy your edits from that file.
+            Somebody else changed the vm.cfg of \(machine) while you were editing, so your edits were not applied. Your edits are saved \
+            in \(path). Run `ovm vm edit \(machine)` again, and copy them from that file.
             """)
         return ExitCode(1)
     }

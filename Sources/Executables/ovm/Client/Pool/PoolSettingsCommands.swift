@@ -99,7 +99,7 @@ struct PoolSetCommand: AsyncParsableCommand {
             let settings = try await client.changeSettings(change, expected: ifMatch)
             if correctTime {
                 let time = try await client.pool().document.time
-                Console.note("The pool's time is \(QuantityText.time(time)).\n")
+                Console.note("The pool's time is now \(QuantityText.time(time)).\n")
             }
             try console.show(settings) { PoolText.properties(of: settings) }
         }

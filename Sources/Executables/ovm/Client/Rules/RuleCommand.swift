@@ -25,7 +25,8 @@ struct RuleCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Add a rule.",
             discussion: """
-                Choose either --affinity or --anti-affinity. If you repeat --tag, a virtual machine needs only one of the tags.
+                Choose either --affinity or --anti-affinity. Select the rule's virtual machines by name (--vm) or by tag (--tag). With \
+                several --tag options, the rule applies to every virtual machine that has at least one of the tags.
 
                 Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates. The pool \
                 refuses a hard rule that contradicts an existing hard rule.

@@ -9,7 +9,9 @@ struct VolumePlaceArguments: ParsableArguments {
         completion: .repositoryNames)
     var repository: String?
     @Option(
-        help: ArgumentHelp("The group that shares what you create (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp(
+            "Share the new disk, template or virtual machine with this group (default: your group, if you have only one).",
+            valueName: "group"),
         completion: .groupNames)
     var group: String?
 }

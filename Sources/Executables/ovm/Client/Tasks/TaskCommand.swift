@@ -91,7 +91,8 @@ struct TaskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "cancel", abstract: "Cancel an unfinished task.",
             discussion: """
-                You can cancel a waiting task, a start, and a copy or import of a disk. A deletion of a disk cannot be cancelled.
+                You can cancel a task that is still waiting. You can also interrupt a virtual machine's start, a disk copy or a disk \
+                import. You cannot cancel the deletion of a disk.
 
                 You can cancel a migration until the target server takes over. The virtual machine then stays on its old server.
 
