@@ -1,6 +1,7 @@
 """The time slider, against a real pool."""
 from datetime import datetime, timedelta, timezone
 
+import pytest
 from conftest import eventually
 from playwright.sync_api import expect
 
@@ -118,3 +119,36 @@ def test_a_time_leads_to_the_moment_of_the_last_event_before_it(tab, pool):
 
     expect(page.locator(".time-bar[aria-busy=false]")).to_contain_text(f"Entry {wanted} of")
     screen.check()
+
+
+def test_storage_tasks_and_people_have_earlier_moments_too(tab, pool):
+    pool.run("disk", "create", "moment-disk", "--size", "16M")
+    pool.run("group", "create", "moment-group")
+    screen = tab()
+    page = screen.open("vms")
+    then = page.request.get(f"{pool.address}v1/pool").json()["answer"]["index"]
+    pool.run("group", "rm", "moment-group")
+    pool.run("disk", "rm", "moment-disk")
+    screen.open(f"vms?at={then}")
+    page.wait_for_selector(".time-bar[aria-busy=false]")
+
+    for link, name, text in [("Storage", "Disks", "moment-disk"), ("People", "Groups", "moment-group"), ("Tasks", None, "moment-disk")]:
+        page.get_by_role("navigation").get_by_role("link", name=link, exact=True).click()
+        if name:
+            page.get_by_role("tab", name=name).click()
+        expect(page.locator("main")).to_contain_text(text)
+    screen.check()
+
+
+@pytest.mark.parametrize("width", [390, 1360])
+def test_the_slider_keeps_its_place_while_its_text_changes(tab, width):
+    page = tab(viewport={"width": width, "height": 800}).open("vms?at=21")
+    page.wait_for_selector(".time-bar[aria-busy=false] input:not([max='0'])")
+    slider = page.get_by_label("Entry of the log")
+    place = slider.bounding_box()
+    page.route("**/v1/pool/state?*", lambda route: None)
+
+    slider.fill("5")
+
+    expect(page.locator(".time-bar")).to_contain_text("is not shown yet")
+    assert slider.bounding_box() == place and place["width"] > 200

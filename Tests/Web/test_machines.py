@@ -67,6 +67,21 @@ def test_a_machine_by_hand(tab, pool):
     screen.check()
 
 
+def test_a_refused_form_shows_its_refusal_without_options_of_a_shell(tab):
+    screen = tab(viewport={"width": 1280, "height": 500})
+    page = screen.open("vms/new")
+    page.get_by_role("radio", name="linux").click()
+    page.get_by_label("Memory").fill("500 GiB")
+    page.get_by_label("Name", exact=True).fill("huge01")
+
+    page.keyboard.press("Enter")
+
+    refusal = page.get_by_role("alert").filter(has_text="Choose less memory")
+    expect(refusal).to_be_in_viewport()
+    expect(refusal).not_to_contain_text("--")
+    screen.check(isProvoked=True)
+
+
 def test_a_click_shows_requested_until_the_pool_answers(tab, pool):
     screen = tab()
     page = screen.open("vms/win2003")

@@ -82,9 +82,10 @@ extension PoolState {
     mutating func create(_ plan: [PlannedVolume], _ entry: PoolEntry) -> [StorageJobSubject] {
         for planned in plan {
             insert(planned.volume)
+            let volume = planned.volume
+            let creation = "is being created\(volume.size > .zero ? " (\(volume.size))" : "")"
             note(
-                entry, planned.volume, .volumeCreated,
-                "\(planned.volume.subject) is being created\(planned.volume.size > .zero ? " (\(planned.volume.size))" : "").")
+                entry, volume, .volumeCreated, "\(volume.subject) \(volume.kind == .package ? "is being copied into the pool" : creation).")
         }
         storage.change { $0.nextVolume += UInt64(plan.count) }
         return plan.map { .make($0.volume.id, $0.origin) }

@@ -50,7 +50,18 @@ export async function request(method, path, { body, query, reason, match, signal
   return document;
 }
 
-export const get = (path, query, signal) => request("GET", path, { query, signal });
+let lastReplay = Promise.resolve();
+
+/** A server restores one earlier moment at a time, and refuses a second request. So such requests wait here for their turn. */
+export function get(path, query, signal) {
+  if (!query?.at && path !== "/pool/diff") return request("GET", path, { query, signal });
+  const answer = lastReplay.then(() => {
+    signal?.throwIfAborted();
+    return request("GET", path, { query });
+  });
+  lastReplay = answer.catch(() => {});
+  return answer;
+}
 
 /** Reads all pages of a list. `found` gets each page as soon as it is there. */
 export async function getAll(path, kind, query = {}, found = () => {}) {

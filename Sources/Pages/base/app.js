@@ -5,11 +5,11 @@ import { html, render, useEffect, useErrorBoundary, useLayoutEffect, useState } 
 import { now, PoolContext } from "./pool.js";
 import { useMoment } from "./past.js";
 import { useRoute } from "./route.js";
-import { logOut, readSession, SessionContext } from "./session.js";
+import { logOut, readSession, SessionContext, useSession } from "./session.js";
 import { Empty, Heading, ProblemBox } from "../components/basics.js";
 import { Layout } from "../components/layout.js";
 import { Palette } from "../components/palette.js";
-import { screenAt } from "../screens/all.js";
+import { EXTRAS, screenAt } from "../screens/all.js";
 import { LicencesScreen } from "../screens/licences.js";
 import { LoginScreen } from "../screens/login.js";
 
@@ -48,9 +48,11 @@ function Screens({ onLogOut }) {
   const route = useRoute();
   const [palette, openPalette] = useState(null);
   const [refusal, refuse] = useState(null);
-  const { view, problem } = useMoment(Number(route.query.get("at")) || 0);
-  useKeys(openPalette);
   const { Screen, isFullWindow, ...rest } = screenAt(route.path);
+  const hasStorage = useSession().features.includes("storage");
+  const extras = (EXTRAS.get(Screen) ?? []).filter((kind) => hasStorage || kind === "tasks");
+  const { view, problem } = useMoment(Number(route.query.get("at")) || 0, extras);
+  useKeys(openPalette);
   const content = html`
     <${Guard} key=${route.key}>
       ${Screen ? html`

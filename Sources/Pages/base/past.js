@@ -1,6 +1,6 @@
 // The pool at an earlier moment of its history.
 import { useLayoutEffect, useRef, useState } from "./preact.js";
-import { get } from "./api.js";
+import { get, getAll } from "./api.js";
 import { now, PoolView } from "./pool.js";
 import { setQuery } from "./route.js";
 
@@ -9,13 +9,17 @@ export const FOUNDING = 2;
 /** A moment that is at most so many entries old is read as its difference from the live state. For an older one, that saves no time. */
 const NEAR = 8000;
 
-const emptyView = () => Object.assign(new PoolView({ isPast: true }), { connection: "connected" });
+/** The state of a moment does not have these lists. Each costs a request, so a screen gets only those that it shows. */
+const EXTRA_LISTS = ["repositories", "volumes", "templates", "tasks"];
+
+const emptyView = () => Object.assign(new PoolView({ isPast: true }), { connection: "connected", extras: [] });
 
 /** Returns a copy of the live state that takes no more changes. Without a master the live state may differ from the history. */
 function copyOfNow() {
   if (now.connection !== "connected" || !now.master) return undefined;
   const view = Object.assign(emptyView(), { pool: now.pool, index: now.index, time: new Date().toISOString(), isComplete: true });
-  view.copy(now, ["servers", "machines", "rules"]);
+  view.copy(now, ["servers", "machines", "rules", ...EXTRA_LISTS]);
+  view.extras = EXTRA_LISTS;
   return view;
 }
 
@@ -45,18 +49,21 @@ async function readPages(at, base) {
 }
 
 /** Takes a view to another moment, or makes a new one. A failure leaves the view as it was. The history does not know the master. */
-async function move(shown, index) {
+async function move(shown, index, extras) {
   let pages;
   try {
     pages = await readPages(index, shown?.index);
   } catch (problem) {
     // The server may have deleted the moment that the view shows.
-    if (shown && problem.status === 410) return move(undefined, index);
+    if (shown && problem.status === 410) return move(undefined, index, extras);
     throw problem;
   }
+  const lists = {};
+  for (const kind of extras) lists[kind] = (await getAll(`/${kind}`, kind, { at: index, consistency: "stale" })).documents;
   const view = shown ?? emptyView();
-  view.forget("servers");
-  view.forget("rules");
+  for (const kind of ["servers", "rules", ...EXTRA_LISTS]) view.forget(kind);
+  view.take(lists);
+  view.extras = extras;
   for (const { servers, machines, rules, goneMachines, pool, time, firstIndex } of pages) {
     view.take({ servers, machines, rules, gone: { machines: goneMachines }, pool, time, index, isComplete: true });
     view.firstIndex = Math.max(FOUNDING, firstIndex ?? 0);
@@ -64,18 +71,23 @@ async function move(shown, index) {
   return view;
 }
 
-/** The state to show: the live one without an index. The former picture stays until the next one is there. */
-export function useMoment(index) {
+/**
+ * The state to show: the live one without an index. The former picture stays until the next one is there.
+ * `extras`: those of EXTRA_LISTS that the screen shows.
+ */
+export function useMoment(index, extras) {
   const [state, set] = useState({ view: now });
   const own = useRef({}).current;
-  own.wanted = index;
+  const key = index ? `${index} ${extras}` : "";
+  Object.assign(own, { wanted: key, index, extras });
   // A server restores one moment at a time. So a slider that moves skips the moments that it passes during a request.
   const follow = async () => {
     own.isReading = true;
     for (let read; own.wanted && own.wanted !== read; ) {
       read = own.wanted;
       try {
-        own.view = await move(own.view ?? (now.index - read <= NEAR ? copyOfNow() : undefined), read);
+        const base = own.view ?? (now.index - own.index <= NEAR ? copyOfNow() : undefined);
+        own.view = await move(base, own.index, own.extras);
         if (own.wanted) set({ view: own.view });
       } catch (problem) {
         if (own.wanted === read) set((old) => ({ ...old, problem }));
@@ -90,6 +102,6 @@ export function useMoment(index) {
     if (opening?.index === index) set({ view: (own.view = opening) });
     opening = undefined;
     if (!own.isReading) follow();
-  }, [index]);
+  }, [key]);
   return index ? state : { view: now };
 }

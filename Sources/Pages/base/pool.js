@@ -130,6 +130,11 @@ export class PoolView {
     return this.once("volumes by path", () => new Map(this.list("volumes").map((volume) => [volume.path, volume]))).get(path);
   }
 
+  /** Whether a list has not been read yet for this earlier moment. It must not look empty then. */
+  lacks(kind) {
+    return this.isPast && !this.extras.includes(kind);
+  }
+
   countMachinesOn(server) {
     return this.census.servers.get(server)?.size ?? 0;
   }

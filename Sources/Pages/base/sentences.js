@@ -22,11 +22,17 @@ const buttonOf = (command) => {
   return word && `“${word}”`;
 };
 
+const HAS_COMMAND = /`ovm |`--/;
+
 /** Returns the text without the commands that a button replaces, or that only look at something. */
 export function withoutCommands(text) {
-  if (!text.includes("`ovm ")) return text;
+  if (!HAS_COMMAND.test(text)) return text;
   return (
     text
+      .replace(/Create virtual machine \S+ with `--(memory|vcpus) \w+` or less, or without `--start`/, (_, option) =>
+        option === "memory" ? "Choose less memory" : "Choose fewer virtual CPUs",
+      )
+      .replace(/,? (?:for example )?with `--(?:soft|group \S+)`/g, "")
       // "To start the machine, run `ovm vm start web01`."
       .replace(/(^|\. )(To [^.`]*?)(?::|, run) `ovm ([^`]*)`\./g, (_, before, purpose, command) => {
         const button = buttonOf(command);
@@ -50,7 +56,7 @@ const SENTENCES = new Set(["detail", "cure", "cause", "message", "obstacle", "ob
 
 /** Reads a document of the API. */
 export function readDocument(text) {
-  if (!text.includes("`ovm ")) return JSON.parse(text);
+  if (!HAS_COMMAND.test(text)) return JSON.parse(text);
   return JSON.parse(text, (key, value) => {
     if (!SENTENCES.has(key)) return value;
     return Array.isArray(value) ? value.map(withoutCommands) : typeof value === "string" ? withoutCommands(value) : value;

@@ -54,14 +54,19 @@ export const Time = ({ at }) =>
 /** The titles of these problems say only that something is wrong. The sentence with the cause is a better heading, if it is short. */
 const GENERAL = new Set(["bad-request", "unauthenticated", "bad-configuration", "conflict", "forbidden"]);
 
-/** Cause and cure of a failure. It stays until somebody dismisses it. */
-export function ProblemBox({ problem, title, onDismiss }) {
+/** Cause and cure of a failure. It stays until somebody dismisses it. `isAnswer`: it answers a form, and must come into view. */
+export function ProblemBox({ problem, title, onDismiss, isAnswer }) {
+  const box = useRef();
+  // The key Enter sends a long form while its end is outside the window.
+  useLayoutEffect(() => {
+    if (isAnswer) box.current?.scrollIntoView({ block: "center" });
+  }, [problem]);
   if (!problem) return null;
   const cause = problem.cause ?? problem.message;
   const isHeading = !title && GENERAL.has(problem.type) && cause.length < 120;
   const servers = problem.document?.servers?.filter((server) => server.refusal);
   return html`
-    <div class="problem" role="alert">
+    <div class="problem" role="alert" ref=${box}>
       <${Icon} name="error" />
       <div>
         <strong>${isHeading ? cause : (title ?? problem.title ?? "That did not work")}</strong>

@@ -25,7 +25,8 @@ function TimeDialog({ view, first, onClose }) {
   const submit = async (form) => {
     // The field has whole seconds, and people expect the events of that second too.
     const index = await indexAt(Date.parse(form.get("time")) + 999);
-    if (!(index >= first)) throw new Problem({ title: "The history does not go back that far", detail: "Choose a later time." });
+    if (!(index >= first))
+      throw new Problem({ title: "The history does not go back that far", detail: "To see the oldest moment, move the slider to its left end." });
     setQuery({ at: String(index) }, { isReplacing: false });
   };
   return html`
@@ -61,20 +62,22 @@ export function TimeBar() {
       <p>
         <strong>${view.time ? fullMoment(view.time) : "An earlier moment"}</strong>
         <span>
-          ${isShown ? `Entry ${at} of ${now.index}. You can look, but not change.` : `Entry ${at} of ${now.index} is not shown yet.`}
+          ${isShown ? `Entry ${at} of ${now.index} (read-only)` : `Entry ${at} of ${now.index} is not shown yet`}
         </span>
       </p>
-      <${IconButton} icon="back" label="One entry earlier" onClick=${() => move(at - 1)} />
-      <input
-        type="range"
-        min=${first}
-        max=${now.index}
-        value=${at}
-        aria-label="Entry of the log"
-        aria-valuetext=${view.time ? fullMoment(view.time) : undefined}
-        onInput=${(event) => move(Number(event.target.value), { isSliding: true })}
-      />
-      <${IconButton} icon="right" label="One entry later" onClick=${() => move(at + 1)} />
+      <div class="slider">
+        <${IconButton} icon="back" label="One entry earlier" onClick=${() => move(at - 1)} />
+        <input
+          type="range"
+          min=${first}
+          max=${now.index}
+          value=${at}
+          aria-label="Entry of the log"
+          aria-valuetext=${view.time ? fullMoment(view.time) : undefined}
+          onInput=${(event) => move(Number(event.target.value), { isSliding: true })}
+        />
+        <${IconButton} icon="right" label="One entry later" onClick=${() => move(at + 1)} />
+      </div>
       <${Button} onClick=${() => ask(true)}>Go to a time<//>
       <${Button} kind="primary" onClick=${() => setQuery({ at: "" })}>
         Back to now

@@ -24,6 +24,14 @@ const LISTS = new Map([
   ["licences", LicencesScreen],
 ]);
 
+/** The lists that a screen needs at an earlier moment, beside servers, machines and rules. */
+export const EXTRAS = new Map([
+  [PoolScreen, ["repositories"]],
+  [MachineScreen, ["volumes", "tasks"]],
+  [StorageScreen, ["repositories", "volumes", "templates"]],
+  [TasksScreen, ["tasks"]],
+]);
+
 export function screenAt([kind, name, window]) {
   if (!kind) return { Screen: PoolScreen };
   if (!name) return { Screen: LISTS.get(kind) };

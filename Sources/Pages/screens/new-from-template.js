@@ -146,7 +146,7 @@ export function TemplateForm({ view }) {
         ` : html`
           <p class="note">${chosen} is gone. Choose what the machine is made from.</p>
         `}
-        <${ProblemBox} problem=${state.problem} onDismiss=${() => set({})} />
+        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => set({})} />
         <footer>
           <a class="button" href="/ui/vms" onClick=${forget}>
             Cancel

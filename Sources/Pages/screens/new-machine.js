@@ -118,7 +118,7 @@ function ConfigForm({ way, view }) {
           `}
           <${Check} label="Start it now" checked=${isStarting} onChange=${(event) => change({ isStarting: event.target.checked })} />
         </div>
-        <${ProblemBox} problem=${state.problem} onDismiss=${() => set({})} />
+        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => set({})} />
         <footer>
           <a class="button" href="/ui/vms" onClick=${forget}>
             Cancel

@@ -280,17 +280,15 @@ export function PeopleScreen() {
     }, fail);
   const { value, problem: refusal } = useReading(
     async () => {
-      const [accounts, groups] = await Promise.all([
-        getAll("/accounts", "accounts", { consistency: "stale" }),
-        getAll("/groups", "groups", { consistency: "stale" }),
-      ]);
+      const query = { consistency: "stale", ...(view.isPast && { at: view.index }) };
+      const [accounts, groups] = await Promise.all([getAll("/accounts", "accounts", query), getAll("/groups", "groups", query)]);
       return { accounts: accounts.documents, groups: groups.documents };
     },
-    round,
+    `${round} ${view.isPast}`,
     view.index,
   );
   const isAdministrator = mayAct(session, "administrator") && !view.obstacle;
-  const tabs = { accounts: ["Accounts", Accounts], groups: ["Groups", Groups], you: ["Your account", OwnAccount] };
+  const tabs = { accounts: ["Accounts", Accounts], groups: ["Groups", Groups], ...(!view.isPast && { you: ["Your account", OwnAccount] }) };
   return html`
     <${Heading}
       title="People"

@@ -392,6 +392,11 @@ export function StorageScreen() {
         Update its agent.
       <//>
     `;
+  if (view.lacks("templates"))
+    return html`
+      <${Heading} title="Storage" />
+      <div class="skeleton"></div>
+    `;
   const run = (method, path, body) => request(method, path, { body }).then(() => fail(null), fail);
   const rights = {
     canAct: mayAct(session, "user") && !view.obstacle,

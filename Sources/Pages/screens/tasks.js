@@ -129,12 +129,8 @@ export function TasksScreen() {
     ${shown.length ? html`
       <${Rows} label="Tasks" layout="task-rows" items=${shown} columns=${columns} keyOf=${(task) => task.id} />
     ` : (
-      (view.isComplete || view.isPast) && html`
-        <${Empty} icon="tasks" title="No tasks">
-          ${view.isPast
-            ? "Earlier moments have no tasks. Look at the history."
-            : "Starts, stops and migrations appear here."}
-        <//>
+      view.isComplete && !view.lacks("tasks") && html`
+        <${Empty} icon="tasks" title="No tasks">Starts, stops and migrations appear here.<//>
       `
     )}
   `;

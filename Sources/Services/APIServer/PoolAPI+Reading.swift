@@ -20,16 +20,18 @@ extension PoolAPI {
     /// Answers in the same way, but creates the document outside the agent's event loop. This is for large documents, which take too long
     /// for the loop.
     ///
-    /// - Parameter complete: adds facts that are not in the state, for example from this server's storage.
+    /// - Parameter complete: adds facts that are not in the state, for example from this server's storage. An earlier state gets none.
     func answerAside<Document: Encodable & Sendable>(
         _ request: APIRequest, _ view: View<Document>,
         complete: (inout Document, PoolView, AnswerContext) async -> Void = { _, _, _ in }
     ) async throws(APIRefusal) -> APIReply {
         let consistency = try Self.consistency(of: request)
         let read = try await look(request, consistency) { state, context throws(APIRefusal) in (state, context) }
+        let (present, context) = read.document
+        let earlier = try await earlierState(for: request, before: present)
         do throws(APIRefusal) {
-            var document = try view(read.document.0, read.document.1)
-            await complete(&document, read.document.0, read.document.1)
+            var document = try view(earlier ?? present, context)
+            if earlier == nil { await complete(&document, present, context) }
             return reply(document, read, consistency)
         } catch {
             var refusal = error

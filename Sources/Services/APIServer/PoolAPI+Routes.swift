@@ -200,7 +200,7 @@ extension PoolAPI {
     ]
 
     private static let accountRoutes = [
-        Route("GET", "/v1/accounts", "listAccounts", query: list) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/accounts", "listAccounts", query: list + ["at"]) { service, request throws(APIRefusal) in
             try await service.listAccounts(request)
         },
         Route("POST", "/v1/accounts", "createAccount") { service, request throws(APIRefusal) in
@@ -251,7 +251,7 @@ extension PoolAPI {
     ]
 
     private static let groupRoutes = [
-        Route("GET", "/v1/groups", "listGroups", query: list) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/groups", "listGroups", query: list + ["at"]) { service, request throws(APIRefusal) in
             try await service.listGroups(request)
         },
         Route("POST", "/v1/groups", "createGroup") { service, request throws(APIRefusal) in try await service.createGroup(request) },
@@ -289,7 +289,8 @@ extension PoolAPI {
             service, request throws(APIRefusal) in
             try await service.listEvents(request)
         },
-        Route("GET", "/v1/tasks", "listTasks", query: list) { service, request throws(APIRefusal) in try await service.listTasks(request)
+        Route("GET", "/v1/tasks", "listTasks", query: list + ["at"]) { service, request throws(APIRefusal) in
+            try await service.listTasks(request)
         },
         Route("GET", "/v1/tasks/{id}", "showTask", query: read, isQuick: true) { service, request throws(APIRefusal) in
             try await service.showTask(request)

@@ -39,6 +39,29 @@ struct HistoryTests {
         #expect(state.next == nil)
     }
 
+    @Test(
+        "a list with `at` has the objects of that moment, and only those that the reader may see",
+        arguments: ["repositories", "volumes", "templates", "tasks", "accounts", "groups"])
+    func earlierLists(kind: String) async throws {
+        let scene = try await TwoGroups().scene
+        func list(_ query: String, as account: String) async throws -> Substring {
+            let answer = try await scene.send("GET", "/v1/\(kind)\(query)", as: account)
+            #expect(answer.status == 200, "\(answer.text)")
+            return answer.text.replacing(#/"answer":\{[^}]*\}/#, with: "")[...]
+        }
+        let at = "?at=\(await scene.gateway.state.appliedIndex.number)"
+        let then = try await list(at, as: "admin")
+
+        _ = try await scene.send("PATCH", "/v1/groups/others", #"{"name": "renamed"}"#)
+        _ = try await scene.send("PATCH", "/v1/repositories/main", #"{"name": "renamed"}"#)
+        _ = try await scene.send("POST", "/v1/vms/mine/start")
+        let foreign = try await list(at, as: "mallory")
+
+        #expect(try await list(at, as: "admin") == then && !then.contains("renamed"))
+        #expect(TwoGroups.secrets.filter { foreign.contains($0) } == [])
+        #expect(try await scene.send("GET", "/v1/\(kind)?at=99999").status == 404)
+    }
+
     @Test("all pages of a state have the same index, and together they are complete", arguments: [1, 2, 5, 100])
     func pages(limit: Int) async throws {
         let (scene, _) = try await scene()

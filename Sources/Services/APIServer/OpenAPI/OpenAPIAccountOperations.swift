@@ -2,7 +2,7 @@ import APIDocuments
 
 extension OpenAPIDocument {
     static let accountOperations: [OpenAPIOperation] = [
-        .list("/v1/accounts", "listAccounts", "AccountList", "All accounts, without their tokens."),
+        .list("/v1/accounts", "listAccounts", "AccountList", "All accounts, without their tokens.", hasHistory: true),
         .write(
             "POST", "/v1/accounts", "createAccount", "Creates an account.", body: "CreateAccount", success: (201, "Account"),
             problems: [.notFound, .conflict]),
@@ -48,7 +48,7 @@ extension OpenAPIDocument {
     ]
 
     static let groupOperations: [OpenAPIOperation] = [
-        .list("/v1/groups", "listGroups", "GroupList", "All groups."),
+        .list("/v1/groups", "listGroups", "GroupList", "All groups.", hasHistory: true),
         .write(
             "POST", "/v1/groups", "createGroup", "Creates a group.", body: "CreateGroup", success: (201, "Group"), problems: [.conflict]),
         .read("/v1/groups/{name}", "showGroup", "Group", "One group.", problems: [.notFound]),

@@ -52,13 +52,15 @@ struct OpenAPIOperation: Sendable {
     /// A read of a list in pages.
     static func list(
         _ path: String, _ identifier: String, _ schema: String, _ summary: String, query: [(name: String, meaning: String)] = [],
-        problems: [ProblemKind] = []
+        hasHistory: Bool = false, problems: [ProblemKind] = []
     ) -> OpenAPIOperation {
+        let moment = hasHistory ? [(name: "at", meaning: "the log index of an earlier state; default: the current state")] : []
+        let problems = problems + (hasHistory ? [.notFound, .gone] : [])
         let page = [
             (name: "limit", meaning: "the maximum number of elements in one answer; default: \(APILimits.listElements)"),
             (name: "after", meaning: "`next` of the previous answer, to get the following elements"),
         ]
-        return read(path, identifier, schema, summary, query: page + query, problems: problems)
+        return read(path, identifier, schema, summary, query: page + query + moment, problems: problems)
     }
 
     /// A write.

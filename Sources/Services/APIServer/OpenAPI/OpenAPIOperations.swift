@@ -255,7 +255,7 @@ extension OpenAPIDocument {
                 ("to", "only before this time (RFC 3339); not for a stream"),
             ], problems: [.gone]
         ).streaming("text/event-stream"),
-        .list("/v1/tasks", "listTasks", "TaskList", "The newest 1,000 tasks."),
+        .list("/v1/tasks", "listTasks", "TaskList", "The newest 1,000 tasks.", hasHistory: true),
         .read("/v1/tasks/{id}", "showTask", "Task", "One task.", problems: [.notFound]),
         .write("DELETE", "/v1/tasks/{id}", "cancelTask", "Cancels a task that has not ended.", success: (200, "Task")),
     ]

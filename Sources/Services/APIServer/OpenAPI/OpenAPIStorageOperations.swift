@@ -16,7 +16,9 @@ extension OpenAPIDocument {
     static let storageOperations = repositoryOperations + volumeOperations + uploadOperations + templateOperations
 
     private static let repositoryOperations: [OpenAPIOperation] = [
-        .list("/v1/repositories", "listRepositories", "RepositoryList", "The repositories: the parts of the pool's storage."),
+        .list(
+            "/v1/repositories", "listRepositories", "RepositoryList", "The repositories: the parts of the pool's storage.", hasHistory: true
+        ),
         .write(
             "POST", "/v1/repositories", "createRepository", "Adds a repository.", body: "CreateRepository", success: (201, "Repository")),
         .read("/v1/repositories/{name}", "showRepository", "Repository", "One repository, with its free space.", problems: [.notFound]),
@@ -38,7 +40,7 @@ extension OpenAPIDocument {
             query: [
                 ("kind", "only those of this kind"), ("repository", "only those in this repository"),
                 ("vm", "only those of this virtual machine"),
-            ], problems: [.notFound]),
+            ], hasHistory: true),
         .write(
             "POST", "/v1/volumes", "createVolume", "Creates a volume: empty, or from another volume, an upload or a download.",
             body: "CreateVolume", success: (201, "Volume")),
@@ -75,7 +77,7 @@ extension OpenAPIDocument {
     }()
 
     private static let templateOperations: [OpenAPIOperation] = [
-        .list("/v1/templates", "listTemplates", "TemplateList", "The templates."),
+        .list("/v1/templates", "listTemplates", "TemplateList", "The templates.", hasHistory: true),
         .write(
             "POST", "/v1/templates", "createTemplate", "Creates a template from a virtual machine or an uploaded package.",
             body: "CreateTemplate", success: (201, "Template"), problems: [.notFound, .conflict, .badConfiguration]),

@@ -47,6 +47,13 @@ extension PoolAPI {
         return reply(try PoolDiffDocument(span, usable: request.usable), present, consistency)
     }
 
+    /// Returns the state at the index `at`, for the lists that have this parameter. Nil if the request has none.
+    func earlierState(for request: APIRequest, before present: PoolView) async throws(APIRefusal) -> PoolView? {
+        guard let index = try Self.index("at", of: request) else { return nil }
+        try Self.require(index, upTo: present.appliedIndex)
+        return try await span(from: index, through: index, seenBy: try await reader(of: request).sight).after
+    }
+
     private static func index(_ name: String, of request: APIRequest) throws(APIRefusal) -> LogIndex? {
         guard let text = request.query[name] else { return nil }
         guard let number = UInt64(text), number > 0 else { throw .badField(name, text, expected: "a log index above 0") }

@@ -4,7 +4,7 @@ extension PoolAPI {
     static let storageRoutes = repositoryRoutes + volumeRoutes + templateRoutes
 
     private static let repositoryRoutes = [
-        Route("GET", "/v1/repositories", "listRepositories", query: list) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/repositories", "listRepositories", query: list + ["at"]) { service, request throws(APIRefusal) in
             try await service.listRepositories(request)
         },
         Route("POST", "/v1/repositories", "createRepository") { service, request throws(APIRefusal) in
@@ -28,7 +28,8 @@ extension PoolAPI {
     ]
 
     private static let volumeRoutes = [
-        Route("GET", "/v1/volumes", "listVolumes", query: list + ["kind", "repository", "vm"]) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/volumes", "listVolumes", query: list + ["kind", "repository", "vm", "at"]) {
+            service, request throws(APIRefusal) in
             try await service.listVolumes(request)
         },
         Route("POST", "/v1/volumes", "createVolume") { service, request throws(APIRefusal) in try await service.createVolume(request) },
@@ -48,7 +49,7 @@ extension PoolAPI {
     ]
 
     private static let templateRoutes = [
-        Route("GET", "/v1/templates", "listTemplates", query: list) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/templates", "listTemplates", query: list + ["at"]) { service, request throws(APIRefusal) in
             try await service.listTemplates(request)
         },
         Route("POST", "/v1/templates", "createTemplate") { service, request throws(APIRefusal) in

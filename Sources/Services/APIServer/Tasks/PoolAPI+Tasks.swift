@@ -10,9 +10,11 @@ extension PoolAPI {
         let page = try ListPage<UInt64>(request)
         let consistency = try Self.consistency(of: request)
         let read = try await look(request, consistency) { state, _ throws(APIRefusal) in state }
-        let (tasks, next) = page.cut(read.document.tasks) { $0.id.number }
-        var list = TaskListDocument(tasks: tasks.map { TaskDocument($0, read.document) }, next: next.map { String($0) })
-        await addProgress(to: &list.tasks)
+        let earlier = try await earlierState(for: request, before: read.document)
+        let state = earlier ?? read.document
+        let (tasks, next) = page.cut(state.tasks) { $0.id.number }
+        var list = TaskListDocument(tasks: tasks.map { TaskDocument($0, state) }, next: next.map { String($0) })
+        if earlier == nil { await addProgress(to: &list.tasks) }
         return reply(list, read, consistency)
     }
 
