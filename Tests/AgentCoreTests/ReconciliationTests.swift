@@ -197,7 +197,7 @@ struct ReconciliationTests {
 
         let ended = try next.machine(machine)
         #expect(ended.status == .poweredOff)
-        #expect(ended.cause.contains("The agent stopped while it was starting the virtual machine."))
+        #expect(ended.cause.contains("The guest did not come up, because the agent was interrupted."))
         #expect(ended.placement == nil)
     }
 

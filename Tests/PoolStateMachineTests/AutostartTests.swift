@@ -153,7 +153,7 @@ struct AutostartTests {
         let machine = try Self.machine("web", in: scene)
         #expect(servers.count == 3 && statuses == [.poweredOff, .poweredOff, .error])
         #expect(machine.cause.hasPrefix("The automatic start failed 3 times."))
-        for words in ["alpha. Fault", "beta. Fault", "gamma. Fault", "Fault 1.", "Fault 2.", "Fault 3."] {
+        for words in ["alpha reported: \"Fault", "beta reported: \"Fault", "gamma reported: \"Fault", "Fault 1.", "Fault 2.", "Fault 3."] {
             #expect(machine.cause.contains(words), "\(machine.cause)")
         }
         #expect(scene.state.obstacle(toStarting: machine) == machine.cause && machine.intent == .running)

@@ -204,8 +204,8 @@ struct DeviceTests {
     @Test(
         "a device that the server has no room for is refused with the reason; existing devices are not checked",
         arguments: [
-            (DeviceChangeKind.attachDisk, "server alpha has no storage that contains /elsewhere/data.img"),
-            (.attachInterface, "server alpha has no bridge xenbr9"), (.attachInterface, "server alpha has 999000 kb/s free"),
+            (DeviceChangeKind.attachDisk, "Server alpha has no storage that contains /elsewhere/data.img"),
+            (.attachInterface, "Server alpha has no bridge xenbr9"), (.attachInterface, "Server alpha has 999000 kb/s free"),
         ])
     func refusesWithoutRoom(kind: DeviceChangeKind, reason: String) throws {
         var pool = try Machine()

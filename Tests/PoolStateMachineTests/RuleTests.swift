@@ -104,7 +104,7 @@ struct RuleTests {
         try scene.start(machines[1])
 
         let placed = try #require(scene.state.events.events.last { $0.kind == "vm-placed" })
-        #expect(placed.text.hasSuffix(". The chosen server breaks the soft rule \"spread\", because it hosts a."))
+        #expect(placed.text.hasSuffix(". As a compromise, the chosen server breaks the soft rule \"spread\", because it hosts a."))
     }
 
     @Test(

@@ -83,7 +83,7 @@ struct StrayTests {
         scene.see([StrayDomain(machine: machine, domain: 7)], by: PoolScene.two)
 
         scene.observe(machine, .ended(.rebootedItself, isTooSoon: false))
-        scene.observe(machine, .stopped(.rebootedItself, cause: "The guest rebooted itself."))
+        scene.observe(machine, .stopped(.rebootedItself, cause: "The guest asked for a reboot."))
 
         let ended = try #require(scene.state.machines[machine])
         #expect(ended.placement == nil)

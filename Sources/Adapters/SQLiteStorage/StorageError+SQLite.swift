@@ -10,7 +10,7 @@ extension StorageError {
         case SQLITE_BUSY, SQLITE_LOCKED: self = .inUse(path: path)
         case SQLITE_CORRUPT, SQLITE_NOTADB: self = .damaged(path: path, row: row)
         case SQLITE_CANTOPEN, SQLITE_PERM, SQLITE_READONLY, SQLITE_AUTH:
-            self = .cannotOpen(path: path, reason: "SQLite reported: \(error.message).")
+            self = .cannotOpen(path: path, reason: "SQLite reported: \(error.message). Check the path and its permissions.")
         default: self = .inputOutput(path: path, code: error.code)
         }
     }

@@ -118,7 +118,7 @@ enum OperationDocument: Codable, Sendable {
         case .reboot(let domain): return .reboot(domain: domain)
         case .resize(let domain, let memory, let virtualCPUs):
             guard (0...SimulatedHostLimits.memory.count).contains(memory), virtualCPUs >= 0 else {
-                throw DocumentFault("a size is outside the limits")
+                throw DocumentFault("the new memory size or number of virtual CPUs is invalid")
             }
             return .resize(domain: domain, memory: Mebibytes(memory), virtualCPUs: virtualCPUs)
         case .changeDevice(let domain, let document): return .changeDevice(domain: domain, try document.operation())
@@ -203,7 +203,7 @@ struct SpecificationDocument: Codable, Sendable {
         guard sizes.contains(memory), sizes.contains(maximumMemory), newImageSize >= 0, virtualCPUs >= 0,
             interfaces.allSatisfy({ $0.kilobitsPerSecond >= 0 })
         else {
-            throw DocumentFault("a size is outside the limits")
+            throw DocumentFault("the domain's memory, image size, CPU count or network rate is invalid")
         }
         let requirements = MachineRequirements(
             domainType: type, memory: Mebibytes(memory), virtualCPUs: virtualCPUs,

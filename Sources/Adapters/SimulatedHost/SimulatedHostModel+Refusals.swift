@@ -56,7 +56,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .notSuspended(let number): "The guest of domain \(number) is not suspended."
         case .suspendCutShort(let number): "The agent stopped during the suspend of domain \(number), so the guest was resumed."
         case .noSuchImage(let path):
-            "The image \(path) was deleted, or an earlier resume has used it up. Discard the saved memory: `ovm vm stop NAME --force`."
+            "The image \(path) was deleted, perhaps by an earlier resume. Discard the saved memory: `ovm vm stop NAME --force`."
         case .anotherDomainCame: "The received domain is not the expected one."
         case .deviceTaken(let device, let number): "Domain \(number) already has another device \(device)."
         case .noSuchDrive(let device, let number): "Domain \(number) has no drive \(device)."

@@ -60,7 +60,7 @@ struct TravellingDocument: Codable, Hashable, Sendable {
         }
         guard (0...SimulatedHostLimits.memory.count).contains(memory), (0...65_536).contains(virtualCPUs), disks >= 0, interfaces >= 0,
             nanoseconds >= 0
-        else { throw DocumentFault("a size is outside the limits") }
+        else { throw DocumentFault("the data is damaged") }
         let end = endAsked.map { DomainEnd(rawValue: $0) }
         if case .some(nil) = end { throw DocumentFault("the pending request is neither a shutdown nor a reboot") }
         return TravellingDomain(

@@ -93,7 +93,7 @@ struct StorageReconciler: Sendable {
         guard !works.contains(where: { $0.key.job == job.id && $0.value.result == nil }) else { return }
         let attempt = job.presentAttempt
         guard let operation = state.operation(of: job) else {
-            let cause = "The task needs a disk or repository that was deleted. To see the deletion, run `ovm event ls`."
+            let cause = "The repository or the source image was deleted in the meantime. To see the deletion, run `ovm event ls`."
             works[attempt] = Work(phase: .other, isUpload: false, progressedAt: pass.now, result: .failed(cause: cause))
             return
         }

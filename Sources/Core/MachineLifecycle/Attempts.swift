@@ -101,7 +101,7 @@ extension DomainOperation {
     package var words: String {
         switch self {
         case .createPaused: "the request to build the domain"
-        case .unpause: "the request to unpause the domain"
+        case .unpause: "the request to run the domain"
         case .pause: "the request to pause the domain"
         case .shutdown: "the request to shut down the guest"
         case .reboot: "the request to reboot the guest"

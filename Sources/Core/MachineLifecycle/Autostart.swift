@@ -33,7 +33,7 @@ extension MachineStep {
                 .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will try to start the machine again."))
         }
         let reasons = failures.enumerated()
-            .map { "Attempt \($0.offset + 1) was on server \(servers[$0.element.server].name). \($0.element.cause)" }
+            .map { "(\($0.offset + 1)) Server \(servers[$0.element.server].name) reported: \"\($0.element.cause)\"" }
             .joined(separator: " ")
         endPlacement(
             .off(.failed), task: .failed, cause: PoolLimits.bounded("The automatic start failed \(failures.count) times. \(reasons)"))

@@ -16,9 +16,10 @@ extension VirtualMachine {
             let place = "on server \(step.server.name)"
             step.explain("\(end.reason.sentence) Its memory is being dumped \(place) before its domain is destroyed.")
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
+            let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
             let cause = """
-                \(end.reason.sentence) Its domain is kept on server \(step.server.name), as configured. Stop the virtual machine to free \
-                its memory.
+                \(end.reason.sentence) It stays down because of `\(key)` in its vm.cfg, but still uses memory on server \
+                \(step.server.name). Stop the virtual machine to free the memory.
                 """
             step.endTask(.failed, cause: cause)
             step.explain(cause)

@@ -130,7 +130,7 @@ extension VirtualMachine {
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
         case nil: return failed("The migrated domain is missing on the target server.")
-        default: return failed("The domain must arrive paused on the target server, but it was in another state.")
+        default: return failed("The machine arrived on the target server in an unexpected state.")
         }
     }
 

@@ -91,7 +91,7 @@ package struct RuleConflict: Hashable, Sendable {
 
     /// The broken soft rule, as a text that follows a server's name.
     package var concession: String {
-        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft rule"
+        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "an optional placement rule"
         switch kind {
         case .antiAffinity: return "breaks \(rule)" + (machines.map { ", because it hosts \($0)" } ?? "")
         case .affinity:

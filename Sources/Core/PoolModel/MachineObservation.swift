@@ -56,11 +56,11 @@ extension MachineStopReason {
         switch self {
         case .requested: "The virtual machine was stopped as requested."
         case .poweredOffItself: "The guest powered itself off."
-        case .rebootedItself: "The guest rebooted itself."
+        case .rebootedItself: "The guest asked for a reboot."
         case .crashed: "The guest crashed."
         case .vanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why."
         case .startFailed: "The start failed."
-        case .startInterrupted: "The agent stopped while it was starting the virtual machine."
+        case .startInterrupted: "The guest did not come up, because the agent was interrupted."
         }
     }
 }

@@ -16,7 +16,7 @@ package enum Principal: Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .operator(let name, _, _): "Account \(name)"
         case .root: "The root user of this server"
-        case .server, .master: "This server"
+        case .server, .master: "The server that sent the request"
         case .joiner: "A joining server"
         }
     }

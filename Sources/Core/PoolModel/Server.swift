@@ -65,7 +65,7 @@ extension Server {
     package func refusal(ofHardware found: UniqueIdentifier?) -> String {
         let bound = hardware.map(\.description) ?? "no hardware"
         return """
-            Server \(name) is registered with the hardware \(bound), but this agent runs on \
+            Server \(name) is tied to the hardware \(bound), but this agent runs on \
             \(found.map { "the hardware \($0)" } ?? "hardware without a UUID"). \
             If the system disk was copied or moved, use that disk only in the original server. If the mainboard was replaced, remove the \
             server with `ovm server remove \(name)`, then join it again with an empty data directory.

@@ -135,7 +135,7 @@ extension PoolState {
             return .refused(
                 PoolRefusal(
                     .alreadyAnswered,
-                    "The pool ignored a delayed copy of this request. Check whether the change was made. If not, try again."))
+                    "The pool no longer knows the result of this request. Check whether the change was made. If not, try again."))
         }
         // Limits the step, so that one entry cannot use up the numbers of a member.
         guard request.sequence - history.firstOutstanding < PoolLimits.requestStep else {

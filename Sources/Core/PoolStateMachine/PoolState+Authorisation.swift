@@ -44,17 +44,19 @@ extension PoolState {
     }
 
     static func notAllowed(_ entry: PoolEntry, without role: OperatorRole?) -> Refused {
-        guard let role else { return Refused(.notAllowed, "\(entry.principal.subject) may not do this. Ask an administrator.") }
+        guard let role else {
+            return Refused(.notAllowed, "\(entry.principal.subject) has no permission for this change. Ask an administrator.")
+        }
         return Refused(
             .notAllowed,
             """
-            \(entry.principal.subject) may not do this without the role `\(role.word)`. Use an account or token that has this role, or \
+            \(entry.principal.subject) needs the role `\(role.word)` for this change. Use an account or token that has this role, or \
             ask an administrator.
             """)
     }
 
     static func notOwner(_ entry: PoolEntry) -> Refused {
-        Refused(.notAllowed, "\(entry.principal.subject) may not do this. Ask the owner or a manager.")
+        Refused(.notAllowed, "\(entry.principal.subject) has no permission for this change. Ask the owner or a manager.")
     }
 
     /// - Parameter role: the role of the entry's principal.

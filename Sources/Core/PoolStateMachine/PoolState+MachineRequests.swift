@@ -146,7 +146,7 @@ extension PoolState {
         }
         let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
         let comparison = others.isEmpty ? "" : ", compared with \(Self.enumeration(others))"
-        let broken = shown.verdicts.first?.brokenRules.map { ". The chosen server \($0.concession)" } ?? []
+        let broken = shown.verdicts.first?.brokenRules.map { ". As a compromise, the chosen server \($0.concession)" } ?? []
         return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken.joined())"
     }
 

@@ -161,7 +161,7 @@ extension PoolState {
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
             texts.append(
-                "Voting servers elect the master. The pool now replaces an unreachable one after \(now) s instead of \(before) s.")
+                "The pool now replaces an unreachable voting server after \(now) s instead of \(before) s.")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")

@@ -84,7 +84,7 @@ extension PoolState {
             note(
                 entry, .server, server.name.text, .serverHardwareBound,
                 """
-                Server \(server.name) is now registered with its hardware (UUID \(hardware)). The pool will reject a copy of the server \
+                Server \(server.name) is now tied to its hardware (UUID \(hardware)). The pool will reject a copy of the server \
                 that runs on other hardware.
                 """)
         }

@@ -65,7 +65,7 @@ extension PoolState {
     /// Handles a later step of a job that has ended early.
     private mutating func leaveOut(_ subject: StorageJobSubject, because job: StorageJob, _ entry: PoolEntry) {
         guard case .make(let volume, _) = subject else { return }
-        dropUnlessUsed(volume, because: "Task \(job.id) failed or was cancelled at an earlier step.", entry)
+        dropUnlessUsed(volume, because: "Task \(job.id) failed or was cancelled. `ovm task show \(job.id)` has the details.", entry)
     }
 
     // MARK: Volumes
@@ -82,7 +82,8 @@ extension PoolState {
         volume.contents = findings.contents
         volume.reserved = .zero
         store(volume)
-        note(entry, volume, .volumeReady, "\(volume.subject) is ready. Its size is \(volume.size).")
+        let purpose = volume.kind == .package ? " to be imported" : ""
+        note(entry, volume, .volumeReady, "\(volume.subject) is ready\(purpose). Its size is \(volume.size).")
         return nil
     }
 

@@ -132,9 +132,12 @@ extension PoolState {
     private mutating func noteGone(_ stray: StrayDomain, on id: ServerID, _ entry: PoolEntry) {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
-        let end = "The unmanaged domain of virtual machine \(machine.name) has stopped (domain \(stray.domain) on server \(server.name))."
+        let end = """
+            A copy of virtual machine \(machine.name) that ran outside the pool's control has stopped (domain \(stray.domain) on server \
+            \(server.name)).
+            """
         let result =
-            machine.placement.map { "Only the pool's own copy on server \(directory[$0.server].name) remains." }
+            machine.placement.map { "The machine is now only on server \(directory[$0.server].name), under the pool's control." }
             ?? "The pool can start the machine again."
         note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }

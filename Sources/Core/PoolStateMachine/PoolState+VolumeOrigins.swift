@@ -176,7 +176,7 @@ extension FirstBoot {
         }
         let addresses = [address, gateway].compactMap { $0 } + nameServers
         guard nameServers.count <= PoolLimits.nameServers else {
-            throw Refused(.invalidValue, "The first boot has too many name servers. Enter at most \(PoolLimits.nameServers).")
+            throw Refused(.invalidValue, "You entered \(nameServers.count) name servers. Enter at most \(PoolLimits.nameServers).")
         }
         if let wrong = addresses.first(where: { !$0.isAddress }) {
             let what = wrong == address ? "The guest's address" : wrong == gateway ? "The gateway" : "A name server"

@@ -109,7 +109,7 @@ package enum StorageError: Error, Hashable, Sendable {
         case .inUse(let path):
             "The pool database \(path) is in use by another process. Stop the agent that runs on this data directory first."
         case .cannotOpen(let path, let reason):
-            "The pool database \(path) cannot be opened. \(reason) Check the path and its permissions, then start the agent again."
+            "The pool database \(path) cannot be opened. \(reason) Start the agent again after you have fixed this."
         }
     }
 }

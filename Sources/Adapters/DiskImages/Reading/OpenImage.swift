@@ -14,7 +14,8 @@ final class OpenImage: ByteSource {
         // A package in a thin pool is a block device.
         guard fstat(descriptor, &status) == 0, [S_IFREG, S_IFBLK].contains(status.st_mode & S_IFMT) else {
             close(descriptor)
-            throw VolumeError(.other, "\(PlainText.shown(name)) is not a regular file. Upload the disk image again.")
+            throw VolumeError(
+                .other, "The server's copy of \(PlainText.shown(name)) is not a regular file. Check the storage, then try again.")
         }
         length = Int64(max(0, lseek(descriptor, 0, SEEK_END)))
     }

@@ -35,8 +35,8 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` does not list this storage, delete the \
-                file. Otherwise write the identity from `ovm storage show` into the file: {"identity": "UUID"}.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. If the folder is new to the pool, delete the file. If the \
+                folder is already a repository, write its identity from `ovm storage show NAME` into the file: {"identity": "UUID"}.
                 """)
         }
         return identity
@@ -112,7 +112,7 @@ struct FolderEngine: FileEngine {
     }
 
     func missing(_ file: String) -> StorageStop {
-        .other("\(place.path(of: file)) does not exist. Look at the files of the repository with `ovm storage check`.")
+        .other("The task needs the file \(place.path(of: file)), but cannot find it. Check the repository with `ovm storage check`.")
     }
 
     func open(_ file: String) throws(StorageStop) -> OpenFile {

@@ -212,7 +212,10 @@ struct ThinPoolEngine: StorageEngine {
 
     private func require(_ file: String) throws(StorageStop) -> LogicalVolumes.Volume {
         guard let volume = try volumes(for: file).first(where: { $0.name == file }) else {
-            throw .other("The logical volume \(lvm.group)/\(file) does not exist. Check the repository with `ovm storage check`.")
+            throw .other(
+                """
+                The task needs the logical volume \(lvm.group)/\(file), but cannot find it. Check the repository with `ovm storage check`.
+                """)
         }
         return volume
     }

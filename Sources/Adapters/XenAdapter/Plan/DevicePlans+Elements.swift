@@ -18,7 +18,7 @@ extension InterfacePlan {
     package init(element: String) throws(XenRefusal) {
         let read = try XenRefusal.reading(element) { (text) throws(DomainConfigurationError) in try DeviceElement.interface(text) }
         guard read.mac != nil else {
-            throw XenRefusal(cause: "The key `mac` is missing in the interface's settings.", cure: "Add `mac=ADDRESS`.")
+            throw XenRefusal(cause: "The pool sent incomplete settings to the server.", cure: "Report this as a bug in ovm.")
         }
         var settings = DomainSettings(name: "device")
         settings.interfaces = [read]

@@ -45,7 +45,8 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
-            throw XenFailure(what, reason: info.dying ? "The domain was destroyed too early." : "The guest had not stopped yet.")
+            throw XenFailure(
+                what, reason: info.dying ? "The domain was destroyed before the dump was complete." : "The guest had not stopped yet.")
         }
         return info.current_memkb * 1_024
     }

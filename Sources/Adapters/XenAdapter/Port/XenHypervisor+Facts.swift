@@ -10,7 +10,7 @@ extension XenHypervisor {
     func facts(_ context: XenContext, _ roots: [StorageRoot]) throws(XenFailure) -> ServerFacts {
         let linux: LinuxServerFacts
         do throws(EnvironmentError) { linux = try LinuxServerFacts() } catch {
-            throw XenFailure("read the server's resources", reason: error.withoutGeneralAdvice)
+            throw XenFailure("read the server's resources", reason: "The memory size (MemTotal) is missing in /proc/meminfo.")
         }
         let version = try context.version()
         let info = try context.physicalInfo()

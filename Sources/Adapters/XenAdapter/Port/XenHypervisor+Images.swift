@@ -88,7 +88,7 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "was deleted, or an earlier resume has used it up. If you cannot get the image back"
+                ? "was deleted, perhaps by an earlier resume. If you cannot get the image back"
                 : "cannot be opened: \(String(cString: strerror(errno))). Fix that, then resume again. If you cannot fix it"
             throw XenFailure(
                 what,

@@ -205,7 +205,7 @@ extension DomainOperation {
     var words: String {
         switch self {
         case .createPaused(let specification): "build the domain of \(specification.name)"
-        case .unpause: "unpause the virtual machine"
+        case .unpause: "run the virtual machine"
         case .pause: "pause the virtual machine"
         case .shutdown: "shut down the virtual machine"
         case .reboot: "reboot the virtual machine"

@@ -129,7 +129,7 @@ enum OpenAPIProblems {
 
     private static let forbidden = PoolRefusal(
         .notAllowed,
-        "Account vera may not do this without the role `user`. Use an account or token that has this role, or ask an administrator.")
+        "Account vera needs the role `user` for this change. Use an account or token that has this role, or ask an administrator.")
     private static let preconditionFailed = PoolRefusal(
         .changedMeanwhile,
         "The object has changed since you read it (version 93, now 117). Check the current state, then repeat the change.")
@@ -143,16 +143,16 @@ enum OpenAPIProblems {
             Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory, but the limit is 8192 MiB. \
             Choose less memory, or stop another virtual machine on that server.
             """),
-        "attachDisk": unseen("Disk xvdb", "has no storage that contains /dev/vg/data"),
-        "insertMedium": unseen("Drive hdc", "has no storage that contains /iso/debian.iso"),
-        "attachInterface": unseen("Interface 00:16:3e:2a:4c:8d", "has no bridge xenbr7"),
+        "attachDisk": unseen("The disk cannot be attached to", "has no storage that contains /dev/vg/data"),
+        "insertMedium": unseen("The CD cannot be inserted into", "has no storage that contains /iso/debian.iso"),
+        "attachInterface": unseen("The interface cannot be attached to", "has no bridge xenbr7"),
     ]
 
-    private static func unseen(_ subject: String, _ reason: String) -> PoolRefusal {
+    private static func unseen(_ failure: String, _ reason: String) -> PoolRefusal {
         PoolRefusal(
             .noServerFits,
             """
-            \(subject) cannot be used by virtual machine web01, because server beta \(reason). Change the device's settings, or run \
+            \(failure) virtual machine web01. Server beta \(reason). Change the device's settings, or run \
             the virtual machine on another server.
             """)
     }

@@ -39,12 +39,13 @@ extension DemoPool {
     }
 
     private func awaitTask(_ task: UInt64, of machine: String) async throws {
-        let ended = try await wait(for: "the disks of \(machine)") {
+        let ended = try await wait(for: "the disks of virtual machine \(machine)") {
             let task = try await self.get(TaskDocument.self, "/v1/tasks/\(task)")
             return task.hasEnded ? task : nil
         }
         guard ended.status == "done" else {
-            throw DemoError("The disks of \(machine) could not be created. \(ended.cause ?? "See the agents' logs in \(settings.folder).")")
+            throw DemoError(
+                "The disks of virtual machine \(machine) were not created. \(ended.cause ?? "See the agents' logs in \(settings.folder).")")
         }
     }
 

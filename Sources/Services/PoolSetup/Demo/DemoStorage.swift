@@ -18,7 +18,7 @@ enum DemoStorage {
         // mkdtemp replaces the letters X with random ones. So no other user can know the name and make the folder before.
         var template = Array("\(outside)XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else {
-            throw DemoError("The demo cannot keep its disks in /root or in /var/tmp. Set --dir to a folder outside /root.")
+            throw DemoError("The demo cannot create a folder for its disks in /var/tmp. Make /var/tmp writable, then try again.")
         }
         let target = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
         try FileManager.default.createSymbolicLink(atPath: path, withDestinationPath: target)

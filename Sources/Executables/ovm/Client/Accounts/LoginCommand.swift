@@ -96,9 +96,9 @@ struct LoginCommand: AsyncParsableCommand {
         } else {
             Console.note(
                 """
-                The server \(address) has the key
+                Before you log in, check that \(address) is the right server.
+                Get its key from your administrator, or from `ovm server show NAME` on that server. Compare that key with this one:
                   \(key)
-                Compare it with the key from your administrator, or from `ovm server show NAME` on that server.
 
                 """)
             guard Console.answer(to: "If both keys are the same, type yes: ") == "yes" else {
