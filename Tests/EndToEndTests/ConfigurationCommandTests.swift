@@ -55,7 +55,7 @@ struct ConfigurationCommandTests {
         let outcome = try scene.run("vm", "config", "convert", file)
 
         #expect(outcome.status == 1 && outcome.output.isEmpty)
-        #expect(outcome.errors.hasPrefix("\(file):2:14: A vm.cfg cannot contain code, such as the operator \"*\". Write a string"))
+        #expect(outcome.errors.hasPrefix("\(file):2:14: A vm.cfg cannot contain code, such as the operator \"*\". The value must"))
     }
 
     @Test("check shows each file with unsupported settings, and continues after an error; JSON has one document per file")

@@ -112,7 +112,7 @@ def test_a_time_leads_to_the_moment_of_the_last_event_before_it(tab, pool):
     page.get_by_role("button", name="Go to a time").click()
     page.get_by_label("Date and time").fill("2011-06-30T08:00")
     page.get_by_role("button", name="Show", exact=True).click()
-    expect(page.get_by_role("alert")).to_contain_text("does not go back that far")
+    expect(page.get_by_role("alert")).to_contain_text("No event before that time")
     # The field drops the seconds if they are 0.
     page.get_by_label("Date and time").fill(second.removesuffix(":00"))
     page.get_by_role("button", name="Show", exact=True).click()

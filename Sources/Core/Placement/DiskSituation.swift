@@ -147,7 +147,7 @@ extension PlacementRefusal {
                 return "Choose another disk for \(machine), or ask an administrator to free this disk."
             }
             guard !holder.isSuspended else {
-                return "To free the disk, run `ovm vm resume \(holder.name)`, then `ovm vm stop \(holder.name)`."
+                return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
             }
             return """
                 To share the disk with \(holder.name), set the access mode `w!` in both vm.cfg files. Otherwise stop \(holder.name) \

@@ -50,6 +50,7 @@ export async function request(method, path, { body, query, reason, match, signal
   return document;
 }
 
+const LONGEST_REPLAY = 30_000;
 let lastReplay = Promise.resolve();
 
 /** A server restores one earlier moment at a time, and refuses a second request. So such requests wait here for their turn. */
@@ -57,7 +58,8 @@ export function get(path, query, signal) {
   if (!query?.at && path !== "/pool/diff") return request("GET", path, { query, signal });
   const answer = lastReplay.then(() => {
     signal?.throwIfAborted();
-    return request("GET", path, { query });
+    // A server that was told to stop may still be busy. So only the time limit ends a request that was sent.
+    return request("GET", path, { query, signal: AbortSignal.timeout(LONGEST_REPLAY) });
   });
   lastReplay = answer.catch(() => {});
   return answer;

@@ -123,7 +123,7 @@ export function Layout({ children, openPalette, onLogOut }) {
         <span>Search or run a command</span>
         <kbd>Ctrl K</kbd>
       </button>
-      <a class=${`running ${running ? "some" : ""}`} href="/ui/tasks" aria-label=${`${count(running, "running task")}`}>
+      <a class=${`running ${running ? "some" : ""}`} href="/ui/tasks" aria-label=${view.lacks("tasks") ? "Running tasks" : count(running, "running task")}>
         <${Icon} name=${running ? "busy" : "tasks"} />
         <span>${running || ""}</span>
       </a>

@@ -26,7 +26,7 @@ function TimeDialog({ view, first, onClose }) {
     // The field has whole seconds, and people expect the events of that second too.
     const index = await indexAt(Date.parse(form.get("time")) + 999);
     if (!(index >= first))
-      throw new Problem({ title: "The history does not go back that far", detail: "To see the oldest moment, move the slider to its left end." });
+      throw new Problem({ title: "No event before that time", detail: "To see the oldest moment, move the slider to its left end." });
     setQuery({ at: String(index) }, { isReplacing: false });
   };
   return html`

@@ -29,7 +29,7 @@ export const EXTRAS = new Map([
   [PoolScreen, ["repositories"]],
   [MachineScreen, ["volumes", "tasks"]],
   [StorageScreen, ["repositories", "volumes", "templates"]],
-  [TasksScreen, ["tasks"]],
+  [TasksScreen, ["tasks", "volumes"]],
 ]);
 
 export function screenAt([kind, name, window]) {

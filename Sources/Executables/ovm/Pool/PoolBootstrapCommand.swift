@@ -30,7 +30,7 @@ struct ServerOptions: ParsableArguments {
     @Option(
         name: .customLong("storage-root"),
         help: ArgumentHelp(
-            "A storage root: a folder for virtual disks that are not in a repository. Repeatable (default: /OVS, /dev and /srv).",
+            "Allow a vm.cfg to use disk files or devices in this folder. Repeatable (default: /OVS, /dev and /srv).",
             discussion: "For example, a vm.cfg with the disk /data/web01.img needs `--storage-root /data`.",
             valueName: "folder"),
         completion: .directory)

@@ -11,7 +11,8 @@ extension PoolAPI {
     func listAccounts(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let page = try ListPage<String>(request, expected: "an account's name") { NameRule.accepts($0, longest: 64) ? $0 : nil }
         let caller = try await caller(of: request)
-        let now = clock.now().wall
+        // An earlier state has its own time, at which an account may not have expired yet.
+        let now = request.query["at"] == nil ? clock.now().wall : PoolTime(milliseconds: 0)
         return try await answerAside(request) { state, _ throws(APIRefusal) in
             let (accounts, next) = page.cut(state.accounts.values) { $0.name }
             return AccountListDocument(

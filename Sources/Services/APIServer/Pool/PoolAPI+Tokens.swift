@@ -78,7 +78,7 @@ extension PoolAPI {
             throw APIRefusal(.badRequest, cause: "The request lists too many roles.", cure: "List vm, utility or both, each only once.")
         }
         for word in words {
-            guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm`, `utility` or `vm,utility`") }
+            guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm` or `utility`") }
             roles.insert(role)
         }
         guard !roles.isEmpty else {

@@ -19,7 +19,7 @@ struct AutostartArguments: ParsableArguments {
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "Virtual machines later in the start order wait until this one has run for this time (0s to 10m; default: 0s).",
+            "The pause between the start of this virtual machine and the next one in the start order (0s to 10m; default: 0s).",
             valueName: "time"))
     var startDelay: DelayArgument?
 

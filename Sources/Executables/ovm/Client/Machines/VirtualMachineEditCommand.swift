@@ -2,6 +2,7 @@ import APIClient
 import APIDocuments
 import ArgumentParser
 import Foundation
+import PoolModel
 
 /// `ovm vm edit`
 struct VirtualMachineEditCommand: AsyncParsableCommand {
@@ -33,7 +34,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 
     func validate() throws {
-        if basedOn != nil, file == nil { throw ValidationError("--based-on works only together with --file.") }
+        guard (basedOn == nil) != (file == nil) else { return }
+        throw ValidationError("--file and --based-on work only together. Copy the command that the failed edit has printed.")
     }
 
     func run() async throws {
@@ -44,6 +46,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             let former = machine.presentConfiguration ?? ""
             let path = try file ?? TextEditor.newFile(named: machine.name, former)
             let draft = Draft(machine: name, path: path, version: basedOn ?? machine.configurationVersion)
+            guard draft.version == machine.configurationVersion else { throw draft.reportConflict() }
             guard editor.edit(path) else {
                 Console.complain("The editor `\(editor.command)` failed, so nothing was changed. Set EDITOR to another editor.")
                 if file == nil, try ConfigurationFile.text(path) == former { TextEditor.delete(path) } else { draft.explain() }
@@ -60,7 +63,9 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
                 TextEditor.delete(path)
                 try console.confirm(changed, "\(changed.name) has the new configuration.")
             } catch ClientError.problem(let problem) {
-                throw await draft.report(problem, client)
+                guard problem.refusal != PoolRefusalType.changedMeanwhile.rawValue else { throw draft.reportConflict() }
+                defer { draft.explain() }
+                throw ClientSession.exit(with: ClientError.problem(problem))
             } catch {
                 draft.explain()
                 throw error
@@ -82,26 +87,13 @@ private struct Draft {
         Console.note("Your edits are saved in \(path).\nTo continue editing: ovm vm edit \(machine) --file \(path)\(basis)\n")
     }
 
-    /// Prints a refusal and the way to continue. Returns the error that ends the command.
-    func report(_ problem: ProblemDocument, _ client: PoolClient) async -> any Error {
-        guard await isOutdated(client) else {
-            defer { explain() }
-            return ClientSession.exit(with: ClientError.problem(problem))
-        }
+    /// Returns the error that ends the command. It offers no command that continues, because that would undo the other change.
+    func reportConflict() -> ExitCode {
         Console.complain(
             """
             Somebody else changed the vm.cfg of \(machine) while you were editing, so your edits were not applied. Your edits are saved \
             in \(path). Run `ovm vm edit \(machine)` again, and copy them from that file.
             """)
         return ExitCode(1)
-    }
-
-    private func isOutdated(_ client: PoolClient) async -> Bool {
-        do {
-            return try await client.machine(machine).configurationVersion != version
-        } catch {
-            // The refusal itself is then the best explanation.
-            return false
-        }
     }
 }

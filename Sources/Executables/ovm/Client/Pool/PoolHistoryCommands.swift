@@ -51,11 +51,7 @@ enum HistoryPointArgument: ExpressibleByArgument, Sendable {
         case .index(let index): return index
         case .time(let time):
             guard let event = try await client.events(last: 1, filter: EventFilterText(to: time)).events.last else {
-                throw .badRequest(
-                    cause: """
-                        The history does not go back that far. Choose a later time. To see the oldest event, run `ovm event ls --since 0 \
-                        --limit 1`.
-                        """)
+                throw .badRequest(cause: "No event before that time was found. Choose a later time. To list events, run `ovm event ls`.")
             }
             return event.index
         }

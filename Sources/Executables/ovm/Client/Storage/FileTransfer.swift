@@ -20,7 +20,7 @@ struct FileSourceArguments: ParsableArguments {
         name: .customLong("sha256"), help: ArgumentHelp("The expected SHA-256 checksum of the file, in hexadecimal.", valueName: "digits"))
     var digest: String?
     @Option(
-        help: ArgumentHelp("The group to share the result with (default: your group, if you have only one).", valueName: "group"),
+        help: ArgumentHelp("Give access to the members of this group (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
 

@@ -10,7 +10,7 @@ struct VolumePlaceArguments: ParsableArguments {
     var repository: String?
     @Option(
         help: ArgumentHelp(
-            "Share the new disk, template or virtual machine with this group (default: your group, if you have only one).",
+            "Give access to the members of this group (default: your group, if you have only one).",
             valueName: "group"),
         completion: .groupNames)
     var group: String?

@@ -94,7 +94,8 @@ struct TaskCommand: AsyncParsableCommand {
                 You can cancel a task that is still waiting. You can also interrupt a virtual machine's start, a disk copy or a disk \
                 import. You cannot cancel the deletion of a disk.
 
-                You can cancel a migration until the target server takes over. The virtual machine then stays on its old server.
+                If you cancel a migration, the virtual machine stays on its old server. Once the target server has taken over, it is too \
+                late to cancel.
 
                   ovm task cancel 42 --reason "wrong server"
                 """)
