@@ -73,7 +73,7 @@ struct HelpTests {
     func explainsStorageRoots() throws {
         let help = try ProgramScene().run("pool", "bootstrap", "--help").output
 
-        #expect(help.contains("A storage root: a folder"), "\(help)")
+        #expect(help.contains("is called a storage root"), "\(help)")
     }
 
     @Test("every command without subcommands has an example")

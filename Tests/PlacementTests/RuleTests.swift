@@ -46,7 +46,7 @@ struct RuleTests {
         #expect(
             Self.refusals(decision) == [
                 "alpha": "kept-apart: hosts web01, which must stay apart from this virtual machine (rule \"spread\")",
-                "beta": "kept-apart: hosts web02 and 2 more, which must stay apart from this virtual machine (rule \"spread\")",
+                "beta": "kept-apart: hosts web02 and 2 more machines, which must stay apart from this virtual machine (rule \"spread\")",
             ])
     }
 
@@ -108,7 +108,7 @@ struct RuleTests {
         #expect(
             decision.verdicts.last?.brokenRules.map(\.concession) == [
                 "breaks the soft rule \"pair\", which asks for this virtual machine to run together with db01 on server gamma",
-                "breaks the soft rule \"spread\", because it hosts web01",
+                "hosts web01, so choosing this server breaks the soft rule \"spread\"",
             ])
     }
 
@@ -145,8 +145,8 @@ struct RuleTests {
 
         #expect(texts.allSatisfy { !$0.isEmpty && !$0.contains("secret") })
         #expect(
-            texts[0].hasSuffix("\(kind == .affinity ? "together with" : "apart from") this virtual machine (placement rule)"))
-        #expect(texts[2] == "must not open /a, because another virtual machine uses that disk")
+            texts[0].hasSuffix(kind == .affinity ? "an affinity rule" : "an anti-affinity rule"))
+        #expect(texts[2] == "cannot open /a, because another virtual machine uses that disk")
         #expect(decision.naming(machines: { _ in true }, rules: { _ in true }) == decision)
     }
 

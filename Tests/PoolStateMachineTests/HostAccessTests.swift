@@ -37,7 +37,7 @@ struct HostAccessTests {
     func refusesSettings() throws {
         var (scene, user) = try users()
 
-        for settings in [["bootloader", "vif 0's script"], nil] {
+        for settings in [["bootloader", "vif 0 (script)"], nil] {
             let definition = try PoolScene.definition(disks: [], hostSettings: settings)
             let outcome = scene.apply(.createMachine(definition), by: user)
 
@@ -79,7 +79,7 @@ struct HostAccessTests {
 
         expectRefused(change(to: own + [MachineDisk("/dev/sda")]), .administratorNeeded)
         expectRefused(change(to: [own[0], MachineDisk("/dev/sdb")]), .administratorNeeded)
-        expectRefused(change(to: own + [MachineDisk("/OVS/users/a")], settings: ["disk xvdc's script"]), .administratorNeeded)
+        expectRefused(change(to: own + [MachineDisk("/OVS/users/a")], settings: ["disk xvdc (script)"]), .administratorNeeded)
         expectRefused(change(to: own, settings: nil), .administratorNeeded)
         #expect(change(to: own + [MachineDisk("/OVS/users/a")]) == .done(.none))
         #expect(change(to: [own[1]]) == .done(.none))

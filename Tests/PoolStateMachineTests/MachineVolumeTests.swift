@@ -97,7 +97,7 @@ struct MachineVolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(early, .noServerFits)
-        #expect(Self.message(early).contains("alpha (and also beta) cannot open the disk \"web\", which is not complete yet"))
+        #expect(Self.message(early).contains("server alpha cannot open the disk \"web\", which is not complete yet"))
         #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
         try pool.scene.start(machine.id)
     }

@@ -268,7 +268,7 @@ struct MigrationTests {
         let machine = try pool.machine
         #expect(machine.placement?.server == PoolScene.two && machine.migration == nil && pool.ended(pool.task) == .failed)
         let cause = try #require(pool.scene.state.tasks[pool.task]?.cause)
-        #expect(cause.contains("\(kind == .affinity ? "together with" : "apart from") this virtual machine (placement rule)"))
+        #expect(cause.contains(kind == .affinity ? "an affinity rule" : "an anti-affinity rule"))
     }
 
     @Test("a dead server with a leftover can be removed, and the leftover is dropped")

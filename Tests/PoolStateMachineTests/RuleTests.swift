@@ -19,7 +19,7 @@ struct RuleTests {
         guard case .refused(let refusal) = outcome else { return }
         #expect(
             refusal.message.contains(
-                "alpha hosts a, which must stay apart from this virtual machine (rule \"spread\"); beta hosts b, which must stay"))
+                "alpha hosts a, which must stay apart from this virtual machine (rule \"spread\"); server beta hosts b, which must stay"))
     }
 
     @Test("a member on an unreachable server still counts there")
@@ -104,7 +104,7 @@ struct RuleTests {
         try scene.start(machines[1])
 
         let placed = try #require(scene.state.events.events.last { $0.kind == "vm-placed" })
-        #expect(placed.text.hasSuffix(". As a compromise, the chosen server breaks the soft rule \"spread\", because it hosts a."))
+        #expect(placed.text.hasSuffix(" hosts a, so choosing this server breaks the soft rule \"spread\"."))
     }
 
     @Test(

@@ -7,12 +7,12 @@ struct HostAccessTests {
         "the samples show which settings need an administrator",
         arguments: [
             ("oracle-hvm.cfg", []), ("xm-pv-pygrub.cfg", []), ("xm-hvm-windows.cfg", []),
-            ("xl-hvm.cfg", ["disk xvdb's format and target with special characters", "cpus", "usbdevice"]),
+            ("xl-hvm.cfg", ["disk xvdb (format, target with special characters)", "cpus", "usbdevice"]),
             (
                 "xl-pvh.cfg",
                 [
-                    "kernel", "ramdisk", "on_crash", "disk xvdb's target with special characters", "vif 0's script and vifname",
-                    "vif 1's mtu and vlan", "channel", "p9",
+                    "kernel", "ramdisk", "on_crash", "disk xvdb (target with special characters)", "vif 0 (script, vifname)",
+                    "vif 1 (mtu, vlan)", "channel", "p9",
                 ]
             ),
         ] as [(String, [String])])
@@ -27,7 +27,7 @@ struct HostAccessTests {
         ).settings
 
         let found = ["xvda", "xvdb", "xvdc", "00:16:3e:00:00:01", "00:16:3e:00:00:02"].map { settings.hostSettings(ofDevice: $0) }
-        #expect(found == [["disk xvda's format"], [], [], ["vif 00:16:3e:00:00:01's script"], []])
+        #expect(found == [["disk xvda (format)"], [], [], ["vif 00:16:3e:00:00:01 (script)"], []])
     }
 
     @Test("a long list is cut, and no name in it is long or can control a terminal")

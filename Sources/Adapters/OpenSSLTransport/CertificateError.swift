@@ -29,7 +29,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .keyMismatch:
             "The private key does not belong to the certificate. Restore the right key, or request a new certificate."
         case .signatureRefused(let queue):
-            "The signature of the signing request does not match its key\(queue.clause). Create a new request, and send it unchanged."
+            "The signing request was altered, or signed with the wrong key\(queue.clause). Create a new request, and send it unchanged."
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):

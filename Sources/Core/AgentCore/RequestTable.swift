@@ -82,7 +82,8 @@ struct RequestTable: Sendable {
     /// write as answered, another agent has written under this server's name. Then nobody knows whether this write was carried out.
     private static func answer(_ outcome: CommandOutcome, at index: LogIndex) -> WriteAnswer {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
-        return .unknown(cause: "a second agent has used this server's identity, so the pool may have mixed up their requests")
+        return .unknown(
+            cause: "a second agent has used this server's identity, so the pool may have mistaken this request for one of that agent's")
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

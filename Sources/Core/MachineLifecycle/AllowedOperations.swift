@@ -117,8 +117,8 @@ extension VirtualMachine {
         if operation == .rename || operation == .delete, status == .suspended {
             return "First resume the machine (`ovm vm resume \(name)`), then stop it."
         }
-        if operation == .pause, status == .paused { return "No action is needed." }
-        if operation == .suspend, status == .suspended { return "No action is needed." }
+        if operation == .pause, status == .paused { return "The machine is already paused, so no action is needed." }
+        if operation == .suspend, status == .suspended { return "The machine is already suspended, so no action is needed." }
         if let step = step(towards: operation) {
             let verb = step.rawValue
             let replaced: [MachineOperation] = step == .start ? [.reboot, .unpause, .resume] : [.start, .unpause, .resume]

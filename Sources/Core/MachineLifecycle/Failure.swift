@@ -11,7 +11,7 @@ extension VirtualMachine {
             // The server that builds the domain destroys it, and reports that.
             step.endTask(.cancelled, cause: "The start was cancelled. The new domain is being destroyed.")
             step.machine.placement?.order = MachineOrder(.stop(.destroy, image: nil), task: nil)
-            step.explain("The \(kind.words) was cancelled.")
+            step.explain("The \(kind.words) was cancelled, so server \(step.server.name) is destroying the new domain.")
         case .migrate: step.giveUpMigration(.cancelled, cause: "The task was cancelled.")
         default:
             guard placement?.order?.isWaiting == true else {

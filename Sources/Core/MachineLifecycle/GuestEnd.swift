@@ -42,10 +42,7 @@ extension VirtualMachine {
         case .failed(let cause):
             step.note(
                 .machineCoreDumpFailed,
-                """
-                The memory of virtual machine \(name) could not be dumped on server \(step.server.name). \(cause) The pool continues \
-                without a dump.
-                """)
+                "The memory of virtual machine \(name) could not be dumped on server \(step.server.name). \(cause)")
         }
         return step
     }

@@ -21,7 +21,7 @@ extension VirtualMachine {
                 .machineStateForbids,
                 """
                 Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. Start \
-                the agents on the servers that `ovm vm show \(name)` lists under "leftovers on", then try again.
+                the agents on the servers that `ovm vm show \(name)` lists as having leftovers, then try again.
                 """)
         }
     }

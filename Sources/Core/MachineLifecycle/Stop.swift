@@ -101,7 +101,7 @@ extension MachineStep {
         guard server.isHeard else {
             return forget(image, "The image was not deleted, because server \(server.name), which wrote it, is unreachable.")
         }
-        explain("Server \(server.name) is deleting the memory image.")
+        explain("The machine was suspended and is now being stopped, so server \(server.name) is deleting its saved memory.")
     }
 
     fileprivate mutating func forget(_ image: SuspendedImage, _ rest: String) {

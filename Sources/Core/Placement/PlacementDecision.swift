@@ -195,7 +195,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .storageNotShared(let path, let server): "does not share the storage of \(path) with server \(server)"
         case .diskElsewhere(let path, let server): "does not have the disk \(path), which exists only on server \(server)"
         case .diskServerUnknown(let path): "may have a different disk at \(path), because the storage is not shared"
-        case .diskInUse(let holder): "must not open \(holder.path), because \(holder.words)"
+        case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"
         case .volumeIncomplete(let volume, let defect): "cannot open the disk \"\(volume)\", which \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"

@@ -81,11 +81,11 @@ package struct RuleConflict: Hashable, Sendable {
         switch kind {
         case .antiAffinity:
             return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
-                ?? "hosts a virtual machine that must stay apart from this virtual machine \(reason)"
+                ?? "is excluded by an anti-affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
         case .affinity:
             let place = onlyServer.map { "is on \($0) and " } ?? ""
             return machines.map { "does not host \($0), which \(place)must stay together with this virtual machine \(reason)" }
-                ?? "does not host the virtual machines that must stay together with this virtual machine \(reason)"
+                ?? "is excluded by an affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
         }
     }
 
@@ -93,7 +93,7 @@ package struct RuleConflict: Hashable, Sendable {
     package var concession: String {
         let rule = rule.map { "the soft rule \"\($0)\"" } ?? "an optional placement rule"
         switch kind {
-        case .antiAffinity: return "breaks \(rule)" + (machines.map { ", because it hosts \($0)" } ?? "")
+        case .antiAffinity: return machines.map { "hosts \($0), so choosing this server breaks \(rule)" } ?? "breaks \(rule)"
         case .affinity:
             let place = onlyServer.map { " on server \($0)" } ?? ""
             return "breaks \(rule)" + (machines.map { ", which asks for this virtual machine to run together with \($0)\(place)" } ?? "")
@@ -101,7 +101,7 @@ package struct RuleConflict: Hashable, Sendable {
     }
 
     /// The names of the machines. Nil if the reader may not see them.
-    private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more" : "\($0)" } }
+    private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more machine\(count > 2 ? "s" : "")" : "\($0)" } }
     /// The server of the other machine, if there is only one. Several machines may be on several servers.
     private var onlyServer: ServerName? { count == 1 ? server : nil }
 }

@@ -45,7 +45,9 @@ extension PoolState {
 
     static func notAllowed(_ entry: PoolEntry, without role: OperatorRole?) -> Refused {
         guard let role else {
-            return Refused(.notAllowed, "\(entry.principal.subject) has no permission for this change. Ask an administrator.")
+            return Refused(
+                .notAllowed,
+                "\(entry.principal.subject) has no permission for this change. Ask someone with an administrator account in the pool.")
         }
         return Refused(
             .notAllowed,

@@ -115,7 +115,7 @@ extension PoolState {
         return (server, decision)
     }
 
-    /// The reasons against all servers. Servers with the same reason are named together: `alpha (and also beta) is unreachable`.
+    /// The reasons against all servers. Each reason is given once: `server alpha is unreachable (the same applies to beta)`.
     private static func reasons(of decision: PlacementDecision) -> String {
         var groups: [(message: String, servers: [String])] = []
         for verdict in decision.verdicts {
@@ -129,9 +129,9 @@ extension PoolState {
         let reasons = groups.map { group -> String in
             let first = group.servers.prefix(1).joined()
             let others = group.servers.dropFirst()
-            guard !others.isEmpty else { return "\(first) \(group.message)" }
+            guard !others.isEmpty else { return "server \(first) \(group.message)" }
             let rest = others.count > 7 ? " and \(others.count - 7) more" : ""
-            return "\(first) (and also \(others.prefix(7).joined(separator: ", "))\(rest)) \(group.message)"
+            return "server \(first) \(group.message) (the same applies to \(others.prefix(7).joined(separator: ", "))\(rest))"
         }
         let shown = reasons.prefix(8).joined(separator: "; ")
         return reasons.count > 8 ? "\(shown); and \(reasons.count - 8) more" : shown
@@ -146,7 +146,7 @@ extension PoolState {
         }
         let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
         let comparison = others.isEmpty ? "" : ", compared with \(Self.enumeration(others))"
-        let broken = shown.verdicts.first?.brokenRules.map { ". As a compromise, the chosen server \($0.concession)" } ?? []
+        let broken = shown.verdicts.first.map { best in best.brokenRules.map { ". Server \(best.name) \($0.concession)" } } ?? []
         return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken.joined())"
     }
 

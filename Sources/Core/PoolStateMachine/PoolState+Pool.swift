@@ -92,7 +92,7 @@ extension PoolState {
         guard max(count, present.count) <= PoolLimits.sharedPaths else {
             throw Refused(
                 .invalidValue,
-                "A pool can have at most \(PoolLimits.sharedPaths) shared storage paths. Share a common parent folder instead.")
+                "A pool can have at most \(PoolLimits.sharedPaths) shared storage paths. Replace several of them with their parent folder.")
         }
     }
 
@@ -122,7 +122,10 @@ extension PoolState {
         guard max(count, present.count) <= PoolLimits.releasedPaths else {
             throw Refused(
                 .invalidValue,
-                "The pool allows at most \(PoolLimits.releasedPaths) paths for users' disks. Use `--release` with a common parent folder.")
+                """
+                At most \(PoolLimits.releasedPaths) paths can be released for users' disks. To make room, replace several of them with \
+                their parent folder: `ovm pool set --release PARENT --unrelease PATH1 --unrelease PATH2`.
+                """)
         }
     }
 
@@ -142,10 +145,7 @@ extension PoolState {
             guard time == .seconds(seconds), PoolLimits.voterReplacementSeconds.contains(Int(seconds)) else {
                 throw Refused(
                     .invalidValue,
-                    """
-                    The delay before an unreachable voting server is replaced must be from 10 seconds to 30 days. Choose a delay in this \
-                    range, in whole seconds.
-                    """)
+                    "The setting `voter-replacement` must be from 10 seconds to 30 days. Choose a delay in this range, in whole seconds.")
             }
         }
     }
@@ -160,8 +160,7 @@ extension PoolState {
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append(
-                "The pool now replaces an unreachable voting server after \(now) s instead of \(before) s.")
+            texts.append("The pool setting `--voter-replacement` was changed from \(before) s to \(now) s.")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")

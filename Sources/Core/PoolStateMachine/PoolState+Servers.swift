@@ -84,8 +84,8 @@ extension PoolState {
             note(
                 entry, .server, server.name.text, .serverHardwareBound,
                 """
-                Server \(server.name) is now tied to its hardware (UUID \(hardware)). The pool will reject a copy of the server \
-                that runs on other hardware.
+                Server \(server.name) is now tied to its hardware (UUID \(hardware)). The pool will not accept this server on any other \
+                hardware.
                 """)
         }
         // A new boot proves that all domains of the former boot are gone.

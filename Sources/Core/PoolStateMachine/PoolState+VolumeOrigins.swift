@@ -69,8 +69,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). Choose \
-                    \(definition.kind.nounWithArticle) to copy from.
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). Copy it to \
+                    \(original.kind.nounWithArticle) instead.
                     """)
         }
         let wanted = size ?? original.size

@@ -243,6 +243,6 @@ struct TokenAndJoinTests {
         let answer = try await scene.send("POST", "/v1/join", bytes: body, as: nil)
 
         #expect(answer.problem?.kind == .badRequest)
-        #expect(answer.problem?.detail.contains("does not match its key") == true, "\(answer.text)")
+        #expect(answer.problem?.detail.contains("signed with the wrong key") == true, "\(answer.text)")
     }
 }

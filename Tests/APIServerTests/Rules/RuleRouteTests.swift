@@ -153,7 +153,8 @@ struct RuleRouteTests {
         #expect(explained.servers.map(\.server) == ["alpha", "beta"])
         #expect(
             explained.servers.map(\.brokenRules) == [
-                nil, [BrokenRuleDocument(rule: "apart", message: "beta breaks the soft rule \"apart\", because it hosts web01.")],
+                nil,
+                [BrokenRuleDocument(rule: "apart", message: "beta hosts web01, so choosing this server breaks the soft rule \"apart\".")],
             ])
     }
 

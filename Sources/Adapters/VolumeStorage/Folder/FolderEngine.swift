@@ -35,8 +35,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If the folder is new to the pool, delete the file. If the \
-                folder is already a repository, write its identity from `ovm storage show NAME` into the file: {"identity": "UUID"}.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. To add the folder as a new repository, delete the file. To \
+                repair an existing repository instead, write {"identity": "UUID"} into the file. `ovm storage show REPOSITORY` prints \
+                the UUID.
                 """)
         }
         return identity

@@ -45,7 +45,7 @@ package enum DiskCache {
         }
         defer { close(descriptor) }
         // EINVAL: the file has no cache.
-        guard fsync(descriptor) == 0 || errno == EINVAL else { throw DiskFailure("write the cached data of \(path)", errno, isFinal: true) }
+        guard fsync(descriptor) == 0 || errno == EINVAL else { throw DiskFailure(notFlushed: path, errno) }
     }
 
     private static func isGone(_ code: Int32) -> Bool { [ENOENT, ENOTDIR, ENXIO, ENODEV].contains(code) }
@@ -58,8 +58,13 @@ package struct DiskFailure: Error, Hashable, Sendable {
     /// Whether the kernel tried to write the blocks and gave up. It does not write them later.
     package let isFinal: Bool
 
-    fileprivate init(_ action: String, _ code: Int32, isFinal: Bool = false) {
+    fileprivate init(_ action: String, _ code: Int32) {
         reason = FileFailure(action, code).reason
-        self.isFinal = isFinal
+        isFinal = false
+    }
+
+    fileprivate init(notFlushed path: String, _ code: Int32) {
+        reason = "The server that ran the guest could not flush \(path) to the storage: \(String(cString: strerror(code)))."
+        isFinal = true
     }
 }

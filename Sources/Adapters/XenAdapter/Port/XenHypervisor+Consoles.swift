@@ -47,7 +47,7 @@ extension XenHypervisor: ConsolePort {
     /// Returns the pseudo-terminal of the primary console. It belongs to xenconsoled for PV and PVH, and to the emulated serial port for
     /// HVM.
     private func terminal(of domain: UInt32, _ context: XenContext) throws(XenFailure) -> String? {
-        try requireOwnership(of: domain, "show the console of domain \(domain)", context)
+        try requireOwnership(of: domain, "show the console", context)
         let store = try XenStore(library)
         // Reject nodes that the guest can write. Such a guest could redirect an operator's keys to any terminal of Domain-0.
         for node in ["console/tty", "serial/0/tty"] {
@@ -62,7 +62,7 @@ extension XenHypervisor: ConsolePort {
 
     /// Returns the address of the domain's VNC server, which runs on this server.
     private func display(of domain: UInt32, _ context: XenContext) throws(XenFailure) -> DisplayAddress? {
-        try requireOwnership(of: domain, "show the display of domain \(domain)", context)
+        try requireOwnership(of: domain, "show the display", context)
         let store = try XenStore(library)
         let folder = "/local/domain/\(domain)/console"
         guard let permissions = store.permissions("\(folder)/vnc-port"), OwnershipRecord.isOurs(permissions),

@@ -48,7 +48,12 @@ extension XenHypervisor {
         let uuid = Self.uuid(of: info)
         library.libxl.libxl_dominfo_dispose(&info)
         guard ownership(of: domain, uuid, try XenStore(library)) != nil else {
-            throw XenFailure(what, reason: "The domain was not started by ovm. Check it on its server with `xl list`.")
+            throw XenFailure(
+                what,
+                reason: """
+                    The pool knows the virtual machine as domain \(domain), but ovm did not start that domain. Check the domain with \
+                    `xl list` on its server.
+                    """)
         }
         return uuid
     }

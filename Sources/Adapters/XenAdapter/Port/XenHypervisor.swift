@@ -156,7 +156,7 @@ package final class XenHypervisor: HypervisorPort {
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut, .cancelled:
-                return .failed(cause: "The agent gave up waiting for Xen to \(what). The result is unknown.")
+                return .failed(cause: "The agent gave up waiting for Xen to \(what). Xen may still do so later.")
             }
         }
     }

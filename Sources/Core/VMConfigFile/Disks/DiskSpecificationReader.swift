@@ -137,7 +137,11 @@ struct DiskSpecificationReader {
             placed.insert(.access)
             try setAccess(value)
         } else if hasPrefix && !given.contains(.backend) {
-            note("ovm reads \(DisplayText.quoted(value)) as the disk's backend domain. If you also use xl, write backend=DOMAIN.")
+            note(
+                """
+                ovm reads \(DisplayText.quoted(value)) as the disk's backend domain, but xl does not. To make the file work with xl too, \
+                write \(DisplayText.quoted("backend=\(value)")) instead.
+                """)
             disk.backendDomain = try once(.backend, nil, value)
         } else {
             throw refusal(

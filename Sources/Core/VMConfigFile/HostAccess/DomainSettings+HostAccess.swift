@@ -2,7 +2,7 @@ extension DomainSettings {
     /// The settings that can reach the server itself: its files, programs, devices or networks. Only an administrator may choose them.
     ///
     /// Everything that is not known to be harmless is in this list. The paths of disks are not in it, because the pool compares them with
-    /// its released storage. An element names a key, or a device with its parameters: `bootloader`, `disk xvda's script`. The last
+    /// its released storage. An element names a key, or a device with its parameters: `bootloader`, `disk xvda (script)`. The last
     /// one may be a number of further settings.
     package var hostSettings: [String] { hostSettings(addedTo: nil) }
 
@@ -67,7 +67,7 @@ extension DiskConfiguration {
         // QEMU reads further options after a comma, and Xen's scripts split a path at its blanks.
         if !target.utf8.allSatisfy(Self.isPlain) { parameters.append("target with special characters") }
         parameters += others.prefix(4).map { DisplayText.shortened($0.key) }
-        return parameters.isEmpty ? nil : "disk \(virtualDevice)'s \(parameters.joined(separator: " and "))"
+        return parameters.isEmpty ? nil : "disk \(virtualDevice) (\(parameters.joined(separator: ", ")))"
     }
 
     private static func isPlain(_ byte: UInt8) -> Bool { TextScanner.isWordPart(byte) || "/.-+:@=~".utf8.contains(byte) }
@@ -88,7 +88,7 @@ extension InterfaceConfiguration {
             ("vifname", interfaceName != nil), ("ip", ip != nil), ("mtu", mtu != nil), ("vlan", vlan != nil),
         ] where isGiven { parameters.append(parameter) }
         parameters += others.prefix(4).map { DisplayText.shortened($0.key) }
-        return parameters.isEmpty ? nil : "vif \(name)'s \(parameters.joined(separator: " and "))"
+        return parameters.isEmpty ? nil : "vif \(name) (\(parameters.joined(separator: ", ")))"
     }
 
     /// Whether `name` can be a network interface of Linux, without characters that a script could misread.

@@ -17,8 +17,9 @@ struct PoolRecoverCommand: AsyncParsableCommand {
 
             1. Stop the agent on each surviving server: `systemctl disable --now ovm-agent`.
 
-            2. Find the surviving server with the newest data. On each surviving server, run `ovm pool recover`. At the prompt, press \
-            Enter to cancel. The command changes nothing, but prints two numbers: term and index.
+            2. Find the surviving server with the newest data. For this you need two numbers from each server: term and index. `ovm pool \
+            recover` prints them before it asks for confirmation. Run the command on each surviving server, note the numbers, and press \
+            Enter to leave without a change.
 
             3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
 

@@ -162,7 +162,7 @@ enum OpenAPIProblems {
         let reasons = [("alpha", 4_096), ("beta", 8_192)].map { name, free in
             (name, PlacementRefusal.notEnoughMemory(needed: needed, free: Mebibytes(free)))
         }
-        let sentence = reasons.map { "\($0) \($1.message)" }.joined(separator: "; ")
+        let sentence = reasons.map { "server \($0) \($1.message)" }.joined(separator: "; ")
         var refusal = APIRefusal(
             PoolRefusal(
                 .noServerFits,

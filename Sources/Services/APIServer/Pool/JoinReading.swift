@@ -63,7 +63,7 @@ struct JoinReading: Sendable {
             // The error's own advice is about files, which a join does not use.
             let reason = error.message.split(separator: ". ").prefix(1).joined()
             throw APIRefusal(
-                .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(reason).",
+                .badRequest, cause: "The joining server sent an unusable certificate signing request. \(reason).",
                 cure: "Check that the joining server has the same version of `ovm` as the pool. Then run `ovm pool join` again.")
         }
     }

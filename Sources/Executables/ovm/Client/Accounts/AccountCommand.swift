@@ -129,8 +129,9 @@ struct AccountCommand: AsyncParsableCommand {
 
                 For someone else's account, the command prints the new token. --pool-file writes it to a new pool file instead.
 
-                For your own account, the result depends on how you connect. If your pool file has a token, the command saves the new \
-                token there. If you used `ovm login`, the command prints the new token, and you must log in again.
+                For your own account, the command saves the new token in your pool file, unless you are logged in with `ovm login`. In \
+                that case, the command prints the new token and ends your login. Log in again as usual, with your password or single \
+                sign-on.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json
@@ -151,7 +152,10 @@ struct AccountCommand: AsyncParsableCommand {
                 }
                 guard target.poolFile == nil else {
                     throw ValidationError(
-                        "--pool-file cannot be used for your own account. Omit --pool-file. ovm stores your new token in \(store.path).")
+                        """
+                        This command replaces your own token, so the new token must go into \(store.path). Omit --pool-file, or name \
+                        someone else's account.
+                        """)
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)
                 try console.confirm(changed, "Account \(account.name) has a new token. It is in \(store.path).")

@@ -47,7 +47,8 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
-                    Console.note("This list may lack old tag changes (index \(index) and earlier). The pool no longer stores them.\n")
+                    Console.note(
+                        "This list may lack old tag changes. The pool only stores those after \(index) in the column INDEX.\n")
                 }
             }
         }
@@ -71,7 +72,7 @@ struct EventCommand: AsyncParsableCommand {
         @OptionGroup var options: ReadingOptions
         @Option(
             help: ArgumentHelp(
-                "Start after this number in the column INDEX of `ovm event ls` (default: only new events).", valueName: "index"))
+                "First show the past events after this index. `ovm event ls` shows each event's index.", valueName: "index"))
         var since: UInt64?
         @OptionGroup var filter: EventFilterOptions
 

@@ -114,7 +114,8 @@ struct VirtualMachineDisplayCommand: AsyncParsableCommand {
                     do {
                         try await forwarder.run(port: port) { bound in
                             try Console.write("127.0.0.1:\(bound)\n" + (password.map { "\($0)\n" } ?? ""))
-                            Console.note("Forwarding to the display of \(name). Press Ctrl-C to stop.\n")
+                            Console.note(
+                                "To see the display of \(name), connect a VNC viewer to 127.0.0.1:\(bound). Press Ctrl-C to stop.\n")
                         } onTrouble: {
                             Console.complain($0)
                         }

@@ -155,8 +155,9 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             The clone gets new MAC addresses. By default, it keeps the original's host name and static IP address. Change both before \
             you run the two guests on the same network.
 
-            If the guest has cloud-init, use --ip to give the clone its own address. The clone's name then also becomes its host name. \
-            If you use --dns or --ssh-key without --ip, the host name changes too, and the clone gets its address by DHCP.
+            If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. With any of these options, the clone gets \
+            a new host name and a new address. The host name is the clone's name. The address comes from --ip, or by DHCP if you omit \
+            --ip.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start

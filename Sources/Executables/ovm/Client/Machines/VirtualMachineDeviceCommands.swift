@@ -16,9 +16,10 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "attach", abstract: "Attach a disk to a virtual machine.",
             discussion: """
-                Enter a disk name from `ovm disk ls`. To choose the device name or the access mode, write 'DISK,FORMAT,DEVICE,MODE'. DISK \
-                is a disk name or a path. MODE is `r` (read-only), `w` (read and write) or `w!` (see below). Entries from the `disk` list \
-                of a vm.cfg also work, such as 'phy:/dev/vg/data,xvdb,w'.
+                Enter a disk name from `ovm disk ls`. For more control, write 'DISK,FORMAT,DEVICE,MODE'. DISK is a disk name or a path. \
+                FORMAT is the disk's format, such as `raw` or `qcow2`. DEVICE is the device name in the guest, such as `xvdb`. MODE is `r` \
+                (read-only), `w` (read and write) or `w!` (see below). Entries from the `disk` list of a vm.cfg also work, such as \
+                'phy:/dev/vg/data,xvdb,w'.
 
                 You can attach a disk while the virtual machine runs, if its server can access the disk. The command rewrites the vm.cfg, \
                 which removes any comments from it.

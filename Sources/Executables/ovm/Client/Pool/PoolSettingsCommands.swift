@@ -46,9 +46,9 @@ struct PoolSetCommand: AsyncParsableCommand {
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            The pool keeps its own time, which can stay in the future after a server's clock was wrong. New tokens then stay valid \
-            too long. `ovm pool status` shows the pool's time. To correct it, first synchronize all server clocks, and wait 30 seconds. \
-            Then run this command from an account that never expires:
+            Use --correct-time if `ovm pool status` shows a time that is ahead of the real time. This happens after the clocks of most \
+            servers were ahead, and it makes new tokens expire too late. First synchronize all server clocks, and wait 30 seconds. Then \
+            run this command from an account that never expires:
 
               ovm pool set --correct-time
             """)

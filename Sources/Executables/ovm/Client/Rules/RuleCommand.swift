@@ -28,8 +28,10 @@ struct RuleCommand: AsyncParsableCommand {
                 Choose either --affinity or --anti-affinity. Select the rule's virtual machines by name (--vm) or by tag (--tag). With \
                 several --tag options, the rule applies to every virtual machine that has at least one of the tags.
 
-                Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates. The pool \
-                refuses a hard rule that contradicts an existing hard rule.
+                Running virtual machines are not moved. The rule applies when a virtual machine starts, resumes or migrates.
+
+                A rule is hard by default. The pool never chooses a server that would break a hard rule. With --soft, the rule is only a \
+                preference. You cannot add a hard rule that contradicts another hard rule.
 
                   ovm rule add spread-db --anti-affinity --vm db01,db02,db03
                   ovm rule add spread-web --anti-affinity --soft --tag role=web
