@@ -47,7 +47,8 @@ struct OracleRepositoryReader {
             if isUsable(file.path) {
                 volumes.append(volume(file, named: Self.baseName(of: file.path)))
             } else {
-                report(file.path, "\(file.path) is ignored, because its name does not end with .iso. If the file is an ISO file, rename it.")
+                report(
+                    file.path, "\(file.path) is ignored, because its name does not end with .iso. If the file is an ISO file, rename it.")
             }
         }
         return volumes
