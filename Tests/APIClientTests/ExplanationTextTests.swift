@@ -35,7 +35,7 @@ struct ExplanationTextTests {
     @Test("the reasons of the servers are listed once, one line each")
     func reasons() {
         var problem = ProblemDocument(
-            .noPlacement, cause: "No server can take virtual machine web01: alpha is in maintenance.", cure: "End it.")
+            .noPlacement, cause: "No server can take virtual machine web01. Server alpha is in maintenance.", cure: "End it.")
         let refusal = RefusalDocument(type: "in-maintenance", message: "alpha is in maintenance.")
         problem.servers = [ServerExplanationDocument(server: "alpha", score: nil, shares: nil, refusal: refusal)]
         let found = ExplanationText.refusals(in: problem)

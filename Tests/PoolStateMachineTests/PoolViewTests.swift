@@ -113,7 +113,7 @@ struct PoolViewTests {
         let refused = pool.scene.apply(.createRule(try PoolScene.rule("mine", .antiAffinity, machines: ["till", "scale"])), by: pool.sara)
 
         let changes = events.filter { $0.kind == "vm-changed" }.map(\.text)
-        #expect(changes.allSatisfy { $0.hasSuffix("was changed. It was added to a rule that only some accounts may see.") })
+        #expect(changes.allSatisfy { $0.hasSuffix("was changed. It was added to a placement rule.") })
         #expect(events.count { $0.kind == "vm-changed" } == 2)
         guard case .refused(let refusal) = refused else { return #expect(Bool(false), "\(refused)") }
         #expect(refusal.type == .ruleContradicts && !refusal.message.contains("hidden"))

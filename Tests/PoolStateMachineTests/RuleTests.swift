@@ -19,7 +19,7 @@ struct RuleTests {
         guard case .refused(let refusal) = outcome else { return }
         #expect(
             refusal.message.contains(
-                "alpha hosts a, which must stay apart from this virtual machine (rule \"spread\"); server beta hosts b, which must stay"))
+                "alpha hosts a, which must stay apart from this virtual machine (rule \"spread\"). Server beta hosts b, which must stay"))
     }
 
     @Test("a member on an unreachable server still counts there")

@@ -30,21 +30,21 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
             refusal.message
         case .alertReceived(let alert) where alert.isAboutCertificate:
             """
-            The peer refused our certificate (\(alert)). Check with `ovm server ls` that both servers are still members of the pool. \
+            The other side refused our certificate (\(alert)). Check with `ovm server ls` that both servers are still members of the pool. \
             Also compare their clocks.
             """
         case .alertReceived(let alert):
-            "The peer ended the connection (\(alert)). Look for the cause in the peer's log."
+            "The other side ended the connection (\(alert)). Look for the cause in its log."
         case .handshakeFailed(let queue):
             "The TLS handshake failed\(queue.clause). Check that the port is right and that both sides use the same TLS version."
         case .handshakeTimedOut(let time):
-            "The peer did not finish the TLS handshake within \(time). Check the network, and that the peer's agent runs."
+            "The other side did not finish the TLS handshake within \(time). Check the network and the agent on the other side."
         case .closedDuringHandshake:
-            "The peer closed the connection during the TLS handshake. Check that the peer's agent runs and that the port is right."
+            "The other side closed the connection during the TLS handshake. Check that its agent runs and that the port is right."
         case .truncated:
             "The connection ended unexpectedly, so some data may be missing. Check that the other side is still running."
         case .protocolViolated(let queue):
-            "The peer violated the TLS protocol\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
+            "Invalid TLS data arrived\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
         case .tooMuchBuffered(let limit):
             "The TLS connection was closed, because more than \(limit) bytes were waiting to be read. Check the load of both servers."
         case .configurationRefused(let error):

@@ -49,8 +49,8 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
     private func refusal(_ cause: String) -> PoolStateDecodingError {
         PoolStateDecodingError(
             message: """
-                The snapshot of the pool's state cannot be read. \(cause) Install the newest agent version, which may be able to read \
-                it. If that fails too, remove this server from the pool and join it again with an empty data directory.
+                The snapshot of the pool's state cannot be read. \(cause) Install the newest agent version, then start the agent again. \
+                If the error remains, remove this server from the pool. Then join the server again with an empty data directory.
                 """
         )
     }

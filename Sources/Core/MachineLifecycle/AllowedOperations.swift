@@ -87,6 +87,9 @@ extension VirtualMachine {
     package func require(_ operation: MachineOperation, _ servers: ServerDirectory) throws(Refused) {
         guard !allowedOperations.contains(operation) else { return }
         if operation == .start, status == .suspended { throw refusalOfImage("started") }
+        if let state = reachedState(of: operation) {
+            throw Refused(.machineStateForbids, "Virtual machine \(name) is already \(state). No action is needed.")
+        }
         let server = placement.map { servers[$0.server] }
         throw Refused(
             .machineStateForbids,
@@ -94,6 +97,16 @@ extension VirtualMachine {
             Virtual machine \(name) cannot be \(operation.participle), because \(obstacle(to: operation, server)). \
             \(remedy(for: operation, server))
             """)
+    }
+
+    /// The state that the operation leads to, if the machine is in that state.
+    private func reachedState(of operation: MachineOperation) -> String? {
+        switch (operation, status) {
+        case (.pause, .paused): "paused"
+        case (.suspend, .suspended): "suspended"
+        case (.stop, .poweredOff): "powered off"
+        default: nil
+        }
     }
 
     /// The words after "because", without the last full stop.
@@ -117,8 +130,6 @@ extension VirtualMachine {
         if operation == .rename || operation == .delete, status == .suspended {
             return "First resume the machine (`ovm vm resume \(name)`), then stop it."
         }
-        if operation == .pause, status == .paused { return "The machine is already paused, so no action is needed." }
-        if operation == .suspend, status == .suspended { return "The machine is already suspended, so no action is needed." }
         if let step = step(towards: operation) {
             let verb = step.rawValue
             let replaced: [MachineOperation] = step == .start ? [.reboot, .unpause, .resume] : [.start, .unpause, .resume]
@@ -140,7 +151,7 @@ extension VirtualMachine {
         case .running: needsNoDomain ? .stop : nil
         case .paused: operation == .rename || operation == .delete ? .stop : .unpause
         case .suspended: .resume
-        case .poweredOff: operation == .stop ? nil : .start
+        case .poweredOff: .start
         // A domain that was kept after the end of its guest must be destroyed first.
         case .error: placement == nil ? .start : .stop
         case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .suspending, .resuming, .migrating, .unknown: nil

@@ -17,7 +17,7 @@ extension VirtualMachine {
             guard placement?.order?.isWaiting == true else {
                 throw Refused(
                     .taskNotCancellable,
-                    "It is too late to cancel the \(kind.words) task of virtual machine \(name). Wait until the task is done.")
+                    "It is too late to cancel this task (\(kind.words) of virtual machine \(name)). Wait until the task is done.")
             }
             if case .resize? = placement?.order?.action { step.undoResize() }
             step.endTask(.cancelled, cause: "The task was cancelled before the server received it.")

@@ -137,8 +137,8 @@ package struct MachineStep: Sendable {
 }
 
 extension MachineStatus {
-    /// The status as a part of a sentence. "Is Error" would not be English.
-    var predicate: String { self == .error ? "has the status \(rawValue)" : "is \(rawValue)" }
+    /// The status as a part of a sentence. "Is Error" would not be English, and "is Unknown" would mislead.
+    var predicate: String { self == .error || self == .unknown ? "has the status \(rawValue)" : "is \(rawValue)" }
 }
 
 extension PoolTaskKind {

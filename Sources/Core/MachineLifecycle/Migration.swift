@@ -20,8 +20,8 @@ extension VirtualMachine {
             throw Refused(
                 .machineStateForbids,
                 """
-                Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. Start \
-                the agents on the servers that `ovm vm show \(name)` lists as having leftovers, then try again.
+                Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
+                Find the servers with leftovers in `ovm vm show \(name)`. Start their agents, then try again.
                 """)
         }
     }

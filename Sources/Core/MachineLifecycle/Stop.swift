@@ -42,7 +42,7 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle), because it is \(status.rawValue). Its saved memory would be lost. \
+            Virtual machine \(name) cannot be \(participle), because it is \(status.rawValue). That would destroy its saved memory. \
             \(advice), or discard the saved memory (`ovm vm stop \(name) --force`).
             """)
     }

@@ -166,8 +166,8 @@ extension PlacementRefusal {
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
-                Mount the repository on the server that should run \(machine), or use a server that has the repository. \
-                `ovm storage show \(repository)` lists these servers.
+                Mount the repository there, or use another server. \
+                `ovm storage show \(repository)` lists the servers that see the repository.
                 """
         case .storageNotMounted(let root):
             return """

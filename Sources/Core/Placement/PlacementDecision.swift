@@ -171,7 +171,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         if let vendor = gap.vendor { return "has \(vendor) CPUs, but the guest needs the same CPU vendor as on server \(server)" }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
-        return "lacks CPU features that the guest got from server \(server) (\(names))"
+        return "lacks CPU features that the guest may be using on server \(server) (\(names))"
     }
 
     /// The reason with its figures, as a text that follows a server's name.
@@ -192,7 +192,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .processorDiffers(let gap, let server): Self.words(gap, server)
         case .runsThere: "already runs the machine"
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
-        case .storageNotShared(let path, let server): "does not share the storage of \(path) with server \(server)"
+        case .storageNotShared(let path, let server): "cannot use the disk \(path), which is not on storage shared with server \(server)"
         case .diskElsewhere(let path, let server): "does not have the disk \(path), which exists only on server \(server)"
         case .diskServerUnknown(let path): "may have a different disk at \(path), because the storage is not shared"
         case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"

@@ -95,8 +95,8 @@ package struct RuleConflict: Hashable, Sendable {
         switch kind {
         case .antiAffinity: return machines.map { "hosts \($0), so choosing this server breaks \(rule)" } ?? "breaks \(rule)"
         case .affinity:
-            let place = onlyServer.map { " on server \($0)" } ?? ""
-            return "breaks \(rule)" + (machines.map { ", which asks for this virtual machine to run together with \($0)\(place)" } ?? "")
+            let place = onlyServer.map { " (now on server \($0))" } ?? ""
+            return machines.map { "does not host \($0)\(place), so choosing this server breaks \(rule)" } ?? "breaks \(rule)"
         }
     }
 

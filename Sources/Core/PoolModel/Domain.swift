@@ -115,6 +115,9 @@ package struct DomainImage: Hashable, Sendable {
     /// Returns the beginning of the names of all images of a machine.
     package static func stem(of machine: VirtualMachineID, named name: VirtualMachineName) -> String { "\(name)-\(machine)" }
 
+    /// The machine's name, as the stem has it.
+    package var machineName: String { String(stem[..<(stem.lastIndex(of: "-") ?? stem.endIndex)]) }
+
     /// The file's name without its extension: `web01-7-3`.
     package var name: String { "\(stem)-\(epoch)" }
 

@@ -155,7 +155,7 @@ extension PoolState {
             request.sequence - request.firstOutstanding >= UInt64(PoolLimits.requestsPerMember)
         else { return nil }
         return .refused(
-            PoolRefusal(.tooManyRequests, "Too many earlier commands from the same server are still in progress. Try again in a moment."))
+            PoolRefusal(.tooManyRequests, "The server is busy with too many other commands. Try again in a moment."))
     }
 
     /// Returns the outcome of an earlier client request with the same key.

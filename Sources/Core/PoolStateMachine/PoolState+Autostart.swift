@@ -78,7 +78,7 @@ extension PoolState {
         guard definition.startsWhenReady, let excess = excess(of: definition.requirements) else { return }
         throw Refused(
             .noServerFits,
-            "\(excess.cause) Create virtual machine \(definition.name) with `\(excess.option)` or less, or without `--start`.")
+            "\(excess.cause) Use `\(excess.option)` or less. To create \(definition.name) without starting it, omit `--start`.")
     }
 
     /// The reason why a disk keeps the machine from its start, wherever it is. Nil if all of its volumes are complete.
@@ -113,7 +113,8 @@ extension PoolState {
             throw Refused(
                 .noServerFits,
                 """
-                The servers that can take virtual machine \(machine.name) are still starting other virtual machines. The pool will try \
+                Virtual machine \(machine.name) must wait, because all suitable servers are busy starting other machines. \
+                The pool will try \
                 again in a moment. To start the virtual machine now, run `ovm vm start \(machine.name)`.
                 """)
         }

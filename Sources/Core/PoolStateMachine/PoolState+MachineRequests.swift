@@ -110,31 +110,32 @@ extension PoolState {
                 decision.cure(for: machine.name) ?? smaller
                 ?? "Stop other virtual machines, or change the memory, CPUs, preferred servers or rules of \(machine.name)."
             throw Refused(
-                .noServerFits, "No server can \(verb) virtual machine \(machine.name): \(Self.reasons(of: decision)). \(cure)")
+                .noServerFits, "No server can \(verb) virtual machine \(machine.name). \(Self.reasons(of: decision))\(cure)")
         }
         return (server, decision)
     }
 
-    /// The reasons against all servers. Each reason is given once: `server alpha is unreachable (the same applies to beta)`.
+    /// One sentence for each reason against a server, with a space after it: `Server alpha is unreachable (the same applies to beta). `
     private static func reasons(of decision: PlacementDecision) -> String {
         var groups: [(message: String, servers: [String])] = []
         for verdict in decision.verdicts {
             guard case .refused(let refusal) = verdict.finding else { continue }
-            if let index = groups.firstIndex(where: { $0.message == refusal.message }) {
+            let isNamed = groups.count < 8 || groups.contains { $0.message == refusal.message }
+            let message = isNamed ? refusal.message : "is also unsuitable"
+            if let index = groups.firstIndex(where: { $0.message == message }) {
                 groups[index].servers.append(verdict.name.text)
             } else {
-                groups.append((refusal.message, [verdict.name.text]))
+                groups.append((message, [verdict.name.text]))
             }
         }
-        let reasons = groups.map { group -> String in
+        let sentences = groups.map { group -> String in
             let first = group.servers.prefix(1).joined()
             let others = group.servers.dropFirst()
-            guard !others.isEmpty else { return "server \(first) \(group.message)" }
+            guard !others.isEmpty else { return "Server \(first) \(group.message). " }
             let rest = others.count > 7 ? " and \(others.count - 7) more" : ""
-            return "server \(first) \(group.message) (the same applies to \(others.prefix(7).joined(separator: ", "))\(rest))"
+            return "Server \(first) \(group.message) (the same applies to \(others.prefix(7).joined(separator: ", "))\(rest)). "
         }
-        let shown = reasons.prefix(8).joined(separator: "; ")
-        return reasons.count > 8 ? "\(shown); and \(reasons.count - 8) more" : shown
+        return sentences.joined()
     }
 
     /// Describes a decision, for a text that is stored with the machine.
@@ -223,8 +224,8 @@ extension PoolState {
         throw Refused(
             .machineStateForbids,
             """
-            While virtual machine \(machine.name) runs, it can have \(excess). Stop the machine, then repeat the change: \
-            `ovm vm stop \(machine.name)`.
+            While virtual machine \(machine.name) runs, it can have \(excess). \
+            Stop the machine (`ovm vm stop \(machine.name)`), then repeat the change.
             """)
     }
 

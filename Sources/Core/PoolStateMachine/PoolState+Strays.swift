@@ -133,8 +133,8 @@ extension PoolState {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
         let end = """
-            A copy of virtual machine \(machine.name) that ran outside the pool's control has stopped (domain \(stray.domain) on server \
-            \(server.name)).
+            Domain \(stray.domain) on server \(server.name) has stopped. \
+            It was a copy of virtual machine \(machine.name) that ran outside the pool's control.
             """
         let result =
             machine.placement.map { "The machine is now only on server \(directory[$0.server].name), under the pool's control." }

@@ -26,8 +26,8 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .timeCorrected,
             """
-            The pool's time was \(Self.words(forLifetime: ahead * 1_000)) ahead of the real time and has been set back. Tokens and \
-            accounts that were created with the wrong time got new expiry dates, counted from now.
+            The pool's time was \(Self.words(forLifetime: ahead * 1_000)) ahead of the real time and has been corrected. \
+            The expiry dates of recently created tokens and accounts were corrected too.
             """)
     }
 }

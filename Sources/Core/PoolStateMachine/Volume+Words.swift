@@ -7,11 +7,11 @@ extension VolumeKind {
         case .disk: "disk"
         case .templateDisk: "template disk"
         case .iso: "ISO file"
-        case .package: "source file"
+        case .package: "uploaded file"
         }
     }
 
-    var nounWithArticle: String { self == .iso ? "an \(noun)" : "a \(noun)" }
+    var nounWithArticle: String { self == .iso || self == .package ? "an \(noun)" : "a \(noun)" }
 
     /// The subcommand of `ovm` that shows and deletes such volumes.
     var command: String { self == .iso ? "iso" : "disk" }

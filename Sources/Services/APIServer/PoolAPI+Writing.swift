@@ -197,11 +197,12 @@ extension PoolAPI {
 
 extension APIRefusal {
     /// Creates a problem from a refusal of the state machine. The refusal's type decides the problem's type. Its first sentence is the
-    /// cause, and all others are the cure.
+    /// cause, and all others are the cure. If no server fits, the sentences about each server also belong to the cause.
     init(_ refusal: PoolRefusal) {
-        let parts = refusal.message.split(separator: ". ", maxSplits: 1).map(String.init)
-        let cause = parts.first ?? refusal.message
-        self.init(Self.kind(of: refusal.type), cause: PoolAPI.sentence(cause), cure: parts.count > 1 ? parts[1] : "")
+        let sentences = refusal.message.split(separator: ". ")
+        let cure = sentences.dropFirst().drop { refusal.type == .noServerFits && $0.hasPrefix("Server ") }
+        let cause = sentences.dropLast(cure.count).joined(separator: ". ")
+        self.init(Self.kind(of: refusal.type), cause: PoolAPI.sentence(cause), cure: cure.joined(separator: ". "))
         problem.detail = refusal.message
         problem.refusal = refusal.type.rawValue
     }

@@ -335,7 +335,7 @@ struct MachineRouteTests {
         let start = try await scene.send("POST", "/v1/vms/web01/start")
 
         #expect(off == nil)
-        #expect(start.problem?.detail.contains("it is Unknown. Server beta is unreachable") == true)
+        #expect(start.problem?.detail.contains("it has the status Unknown. Server beta is unreachable") == true)
         #expect(try await obstacle() == start.problem?.detail)
         #expect(try await obstacle("?without=beta") == nil)
     }

@@ -25,7 +25,7 @@ package struct BootPlan: Hashable, Sendable {
             if let firmware = keys.text("firmware") { try useFirmware(firmware) }
             guard kernel != nil || bootloader != nil else {
                 throw XenRefusal(
-                    cause: "The configuration of this \(type.rawValue) machine has nothing to boot.",
+                    cause: "This \(type.rawValue) machine has no kernel to boot.",
                     cure: "Set `kernel`, or add `bootloader = \"pygrub\"` to use the kernel on the machine's disk.")
             }
         }

@@ -88,13 +88,13 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "was deleted, perhaps by an earlier resume. If you cannot get the image back"
-                : "cannot be opened: \(String(cString: strerror(errno))). Fix that, then resume again. If you cannot fix it"
+                ? "is missing."
+                : "cannot be opened: \(String(cString: strerror(errno))). Fix that, then resume again."
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause), power the machine off with `ovm vm stop NAME --force`, then start it. \
-                    The guest loses its unsaved data.
+                    The memory image \(file.path) \(cause) If the image is lost, run `ovm vm stop \(image.machineName) --force`, then \
+                    start the machine. The guest loses its unsaved data.
                     """)
         }
         defer { close(descriptor) }

@@ -51,7 +51,7 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The pool knows the virtual machine as domain \(domain), but ovm did not start that domain. Check the domain with \
+                    Domain \(domain) was not started by ovm, so ovm leaves it alone. Check the domain with \
                     `xl list` on its server.
                     """)
         }

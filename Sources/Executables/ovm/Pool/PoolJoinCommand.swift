@@ -25,7 +25,7 @@ struct PoolJoinCommand: AsyncParsableCommand {
               ssh ovs1 ovm pool token create | ovm pool join
             """)
 
-    @Argument(help: "The join token (default: prompt for it). Other users can see a token on the command line with `ps`.")
+    @Argument(help: "The join token (default: prompt for it). The prompt is safer, because `ps` shows command lines to other users.")
     var token: String?
 
     @Option(help: ArgumentHelp("A file with the token. Use - to read standard input.", valueName: "file"), completion: .file())

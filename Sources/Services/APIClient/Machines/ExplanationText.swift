@@ -25,13 +25,13 @@ package enum ExplanationText {
 
     /// The refusal of a start or a migration that no server can take, with one line for each server. Nil for other problems.
     ///
-    /// The problem's own text has the reasons within one sentence, for clients that show nothing else. They are not repeated here.
+    /// The problem's own text also has the reasons, for clients that show nothing else. They are not repeated here.
     package static func refusals(in problem: ProblemDocument) -> (sentence: String, reasons: [String])? {
         let reasons = (problem.servers ?? []).compactMap { $0.refusal?.message }
-        guard !reasons.isEmpty, problem.detail.hasPrefix("No server can "), let colon = problem.detail.firstRange(of: ": ") else {
+        guard !reasons.isEmpty, problem.detail.hasPrefix("No server can "), let end = problem.detail.firstRange(of: ". ") else {
             return nil
         }
-        return ("\(problem.detail[..<colon.lowerBound]). \(problem.cure)", reasons)
+        return ("\(problem.detail[..<end.lowerBound]). \(problem.cure)", reasons)
     }
 
     private static func verdict(of check: MigrationCheckDocument) -> String {

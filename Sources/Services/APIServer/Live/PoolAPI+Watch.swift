@@ -44,6 +44,6 @@ extension PoolAPI {
     static func unwatchable(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
             .gone, cause: "This server cannot list all changes since index \(index).",
-            cure: "Reload your lists, such as GET /v1/vms. Then watch again, and set `since` to the lowest index in those responses.")
+            cure: "Read the current state again, for example with GET /v1/vms. Then watch again, with the index of that response as `since`. If you read several lists, use the lowest index.")
     }
 }

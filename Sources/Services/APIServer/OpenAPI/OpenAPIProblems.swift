@@ -162,12 +162,12 @@ enum OpenAPIProblems {
         let reasons = [("alpha", 4_096), ("beta", 8_192)].map { name, free in
             (name, PlacementRefusal.notEnoughMemory(needed: needed, free: Mebibytes(free)))
         }
-        let sentence = reasons.map { "server \($0) \($1.message)" }.joined(separator: "; ")
+        let sentences = reasons.map { "Server \($0) \($1.message)." }.joined(separator: " ")
         var refusal = APIRefusal(
             PoolRefusal(
                 .noServerFits,
                 """
-                No server can take virtual machine web01: \(sentence). Stop other virtual machines, or change the memory, \
+                No server can take virtual machine web01. \(sentences) Stop other virtual machines, or change the memory, \
                 CPUs, preferred servers or rules of web01.
                 """))
         refusal.problem.servers = reasons.map { ServerExplanationDocument(server: $0, refusal: $1) }

@@ -104,7 +104,7 @@ extension PoolAPI {
         case .unreadable(let message):
             return APIRefusal(
                 .internalError, cause: "The pool's history is not available on this server. \(message)",
-                cure: "Meanwhile, send the request to another server.")
+                cure: "You can send the request to another server.")
         }
     }
 }

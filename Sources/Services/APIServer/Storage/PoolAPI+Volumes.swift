@@ -192,8 +192,8 @@ struct VolumeReading: Hashable, Sendable {
         guard !members.isEmpty else { throw withoutImages(package) }
         let names = members.prefix(8).map { APIRefusal.shown($0.name) }.joined(separator: ", ")
         throw APIRefusal(
-            .badRequest, cause: "The request must specify which disk image to import from \"\(package.name)\".",
-            cure: "Set `member` to one of these: \(names).")
+            .badRequest, cause: "\"\(package.name)\" contains several disk images: \(names).",
+            cure: "Choose one with `--member` (in the API, the field `member`).")
     }
 
     static func withoutImages(_ volume: Volume) -> APIRefusal {

@@ -11,7 +11,7 @@ struct AccountCommand: AsyncParsableCommand {
 
             The role sets the account's permissions:
               monitor        reads the metrics only
-              viewer         reads everything except secrets; can be limited to its groups
+              viewer         reads everything except secrets
               user           manages its own virtual machines and those of its groups
               manager        manages all virtual machines, servers and storage
               administrator  also manages accounts, groups and settings
@@ -124,14 +124,15 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rotate-token", abstract: "Replace all tokens of an account with a new one.",
             discussion: """
-                The account's old tokens and login sessions stop working immediately. For the account named admin, the certificate in \
-                /var/lib/ovm/operator also stops working. Use the new token instead.
+                The account's old tokens and login sessions stop working immediately. \
+                The account named admin also has a client certificate, in /var/lib/ovm/operator. \
+                That certificate stops working when you replace admin's tokens.
 
-                For someone else's account, the command prints the new token. --pool-file writes it to a new pool file instead.
+                If you name someone else's account, the command prints the new token. \
+                With --pool-file, the command writes the token to a new pool file instead.
 
-                For your own account, the command saves the new token in your pool file, unless you are logged in with `ovm login`. In \
-                that case, the command prints the new token and ends your login. Log in again as usual, with your password or single \
-                sign-on.
+                If you replace your own token, the command saves the new one in your pool file. \
+                But if you are logged in with `ovm login`, the command prints the token and logs you out. Then run `ovm login` again.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "This list may lack old tag changes. The pool only stores those after \(index) in the column INDEX.\n")
+                        "Old tag changes may be missing from this list. The pool has deleted its tag events up to index \(index).\n")
                 }
             }
         }

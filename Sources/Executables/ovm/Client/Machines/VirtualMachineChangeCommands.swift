@@ -26,7 +26,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             Do not combine --owner or --group with other changes; run a separate command. Changing the owner requires the role manager or \
             administrator.
 
-            If the pool refuses one change to a virtual machine, that virtual machine is not changed at all.
+            If the pool refuses one of the changes, the virtual machine keeps all its old settings.
 
               ovm vm set web01 --memory 8G --vcpus 4
               ovm vm set web01 --add-rule spread-web --remove-rule old

@@ -113,7 +113,7 @@ struct MachinePartsArguments: ParsableArguments {
         help: ArgumentHelp(
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
-                "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk sizes the second disk.",
+                "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk does the same for the second disk.",
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []

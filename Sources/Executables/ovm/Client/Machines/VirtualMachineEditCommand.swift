@@ -23,19 +23,19 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Continue a failed edit from the file that was saved.", valueName: "file"),
+        help: ArgumentHelp("Continue an earlier edit that was refused, from its saved file. Needs --based-on.", valueName: "file"),
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @Option(
         help: ArgumentHelp(
-            "With --file: the version ID of the vm.cfg that you started from. A failed edit prints this ID.",
+            "The version of the vm.cfg when that earlier edit began. The refusal printed this version.",
             discussion: "If the vm.cfg has changed since then, the pool refuses your edits.", valueName: "version"))
     var basedOn: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 
     func validate() throws {
         guard (basedOn == nil) != (file == nil) else { return }
-        throw ValidationError("--file and --based-on work only together. Copy the command that the failed edit has printed.")
+        throw ValidationError("--file and --based-on must be used together. Omit both to start a new edit.")
     }
 
     func run() async throws {

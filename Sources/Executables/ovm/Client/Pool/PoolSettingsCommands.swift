@@ -46,9 +46,8 @@ struct PoolSetCommand: AsyncParsableCommand {
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            Use --correct-time if `ovm pool status` shows a time that is ahead of the real time. This happens after the clocks of most \
-            servers were ahead, and it makes new tokens expire too late. First synchronize all server clocks, and wait 30 seconds. Then \
-            run this command from an account that never expires:
+            Use --correct-time if `ovm pool status` shows a time that is ahead of the real time. Wrong server clocks can cause this. \
+            First synchronize all server clocks, and wait 30 seconds. Then log in with an account that has no expiry date, and run:
 
               ovm pool set --correct-time
             """)
@@ -71,7 +70,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     var release: [String] = []
     @Option(help: ArgumentHelp("A device or folder that users may no longer use for disks. Repeatable.", valueName: "path"))
     var unrelease: [String] = []
-    @Flag(help: "Set the pool's time back to the real time, after a server's clock was ahead.")
+    @Flag(help: "Set the pool's time back to the real time (see above).")
     var correctTime = false
     @Option(
         help: ArgumentHelp(

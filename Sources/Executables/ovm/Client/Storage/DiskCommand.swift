@@ -155,7 +155,8 @@ struct DiskCommand: AsyncParsableCommand {
             discussion: """
                 If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
 
-                A deleted disk stays in the repository's bin for a day, and still uses space. If the repository is over 80% full, the bin \
+                A deleted disk stays in the repository's recycle bin for a day, and still uses space. \
+                If the repository is over 80% full, the bin \
                 is emptied within an hour.
 
                 No `ovm` command restores a deleted disk. To rescue its data by hand, look in the repository's subfolder `.bin`. On LVM, \
