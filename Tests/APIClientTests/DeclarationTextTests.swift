@@ -37,10 +37,10 @@ struct DeclarationTextTests {
     func showsWhatIsMissing() {
         let text = DeclarationText.facts(about: Self.server("blocked"), lastSign: nil)
 
+        #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The pool's history has no sign of life"))
         #expect(
             text == """
-                The pool's history has no sign of life from server charlie.
-                The agent of server charlie waits for an operator, so the server is probably on.
+                Server charlie is probably on, because its agent has reported a problem. See `ovm server show charlie`.
                 No virtual machine is placed on server charlie.
 
                 """)

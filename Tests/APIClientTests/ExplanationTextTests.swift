@@ -29,7 +29,7 @@ struct ExplanationTextTests {
         let lost = ExplanationText.text(of: explanation).note
 
         #expect(free == "web01 would start on beta.")
-        #expect(lost == "It is Unknown. Wait. Without this obstacle, web01 would start on beta." && explanation.names.isEmpty)
+        #expect(lost == "It is Unknown. Wait. If a start were allowed, the pool would choose server beta." && explanation.names.isEmpty)
     }
 
     @Test("the reasons of the servers are listed once, one line each")

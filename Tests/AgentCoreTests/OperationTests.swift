@@ -182,7 +182,7 @@ struct OperationTests {
         scene.elapse(.seconds(1))
 
         #expect(pause == [.pause(domain: scene.domains[0].domain)])
-        #expect(task.state == .running && task.cause.contains("The hypervisor has not answered the request to pause the domain for 30 s"))
+        #expect(task.state == .running && task.cause.contains("30 s, the hypervisor still has not answered the request to pause"))
         #expect(scene.takeOperations().map(\.operation) == [.destroy(domain: scene.domains[0].domain)])
     }
 

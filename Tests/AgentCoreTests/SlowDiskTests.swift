@@ -22,7 +22,7 @@ struct SlowDiskTests {
 
     private static func warnings(_ scene: AgentScene) -> [String] {
         scene.effects.compactMap { effect in
-            guard case .notice(.warning, let sentence) = effect, sentence.contains("disk of this server") else { return nil }
+            guard case .notice(.warning, let sentence) = effect, sentence.contains("disk of this server takes") else { return nil }
             return sentence
         }
     }

@@ -24,7 +24,7 @@ struct DescriptorTests {
         arguments: [
             (
                 "<!DOCTYPE a [<!ENTITY x SYSTEM \"file:///etc/passwd\">]>\n<a>&x;</a>", 1,
-                "has a part that is not supported, such as a document type"
+                "has a DOCTYPE declaration, which is not supported"
             ),
             ("<a>\n&x;</a>", 2, "has the unknown entity &x;"), ("<a>\n\n&</a>", 3, "has an & that should be &amp;"),
             (
@@ -63,8 +63,8 @@ struct DescriptorTests {
                 "ovf:id=\"file1\"", "ovf:id=\"file1\" ovf:compression=\"gzip\"",
                 "lists the file shop-disk1.vmdk as compressed or split"
             ),
-            ("ovf:id=\"file1\"", "ovf:id=\"file9\"", "has no file for the disk vmdisk1"),
-            ("ovf:diskId=\"vmdisk1\"", "ovf:diskId=\"x\"", "has no description of the disk vmdisk1"),
+            ("ovf:id=\"file1\"", "ovf:id=\"file9\"", "does not name the file of the disk vmdisk1"),
+            ("ovf:diskId=\"vmdisk1\"", "ovf:diskId=\"x\"", "does not describe the disk vmdisk1"),
         ])
     func refusesMachines(old: String, new: String, cause: String) throws {
         let envelope = try read(OVAFile.descriptor.replacing(old, with: new))

@@ -182,9 +182,9 @@ extension ProgramScene.Outcome {
     /// Whether the command was refused with one line on standard error: one sentence for the cause, one for the remedy.
     var isOneSentenceOfEach: Bool { status == 1 && saysCauseAndCure }
 
-    /// Whether standard error has one line with a sentence for the cause and one for the remedy.
+    /// Whether standard error has one line with a sentence for the cause and one for the remedy. Indented details may follow.
     var saysCauseAndCure: Bool {
-        let line = errors.trimmingCharacters(in: .whitespacesAndNewlines)
+        let line = errors.split(separator: "\n").filter { !$0.hasPrefix("  ") }.joined(separator: "\n")
         return line.hasPrefix("ovm: ") && !line.contains("\n") && line.components(separatedBy: ". ").count >= 2
     }
 }

@@ -184,7 +184,7 @@ struct IdentityProviderTests {
             #"{"issuer": "https://a.org", "authorization_endpoint": "https://a.org", "token_endpoint": "https://a.org", "jwks_uri": "https://a.org"}"#
         )
 
-        guard case .unavailable(let cause) = try await failure(other) else {
+        guard case .unsuitable(let cause) = try await failure(other) else {
             Issue.record("the description was accepted")
             return
         }

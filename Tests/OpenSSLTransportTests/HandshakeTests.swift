@@ -99,7 +99,7 @@ struct HandshakeTests {
                 continue
             }
             #expect(refusal.isExpired)
-            #expect(refusal.message.hasPrefix("The certificate has expired."))
+            #expect(refusal.message.hasPrefix("The remote server's certificate has expired."))
         }
         #expect(asConnecting.connecting == [.alertReceived(TLSAlert(number: 45))])
     }

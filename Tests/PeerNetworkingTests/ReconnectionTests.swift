@@ -152,7 +152,7 @@ import WireFormat
         second.network.setPeers([try unreachablePeer(1)])
         let first = try await TestAgent.start(1, of: pool)
         first.network.setPeers([try unreachablePeer(2)])
-        try await eventually("nothing logged") { first.log.text.contains("Its address nowhere is not HOST:PORT") }
+        try await eventually("nothing logged") { first.log.text.contains("Its address \"nowhere\" does not have the form HOST:PORT") }
 
         try first.knows([second])
 

@@ -140,6 +140,24 @@ struct FilterTests {
         #expect(try reached(nil) == ["alpha"])
     }
 
+    @Test("the advice fits the obstacle: absent servers, or storage that has the image and is not mounted")
+    func advises() throws {
+        let web = try #require(VirtualMachineName("web"))
+        let lost = try PlacementScene.server(1, "alpha", availability: .lost)
+        let bare = try PlacementScene.server(2, "beta", facts: PlacementScene.facts(roots: []))
+        let image = ImagePlace(server: lost.server, name: lost.name, root: "/OVS")
+
+        let absent = PlacementScene.decide(PlacementScene.machine(), among: [lost])
+        let full = PlacementScene.decide(PlacementScene.machine(memory: 900_000), among: [lost, bare])
+        let unmounted = PlacementPlanner.decide(
+            PlacementQuestion(
+                requirements: PlacementScene.machine(), preferredServers: [], candidates: [lost, bare], overcommitRatio: 4, image: image))
+
+        #expect(absent.cure(for: web)?.hasPrefix("Try again when one of these servers is back.") == true)
+        #expect(full.cure(for: web) == nil)
+        #expect(unmounted.cure(for: web)?.hasPrefix("Mount /OVS on a running server") == true)
+    }
+
     @Test("a guest resumes only on CPUs with all features of its former CPUs; unknown features do not matter")
     func needsProcessor() throws {
         func facts(_ vendor: String, _ word: UInt32) throws -> ProcessorFacts {
@@ -176,7 +194,7 @@ struct FilterTests {
         }
         #expect(
             reasons == [
-                "gamma": "lacks CPU features that the guest got from server alpha (pse)",
+                "gamma": "lacks CPU features that the guest may be using on server alpha (pse)",
                 "delta": "has B CPUs, but the guest needs the same CPU vendor as on server alpha",
             ])
     }

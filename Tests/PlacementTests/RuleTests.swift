@@ -58,9 +58,9 @@ struct RuleTests {
         #expect(
             Self.refusals(decision) == [
                 "alpha":
-                    "kept-together: does not host db01, which is on beta and must stay together with this virtual machine (rule \"pair\")",
+                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
                 "gamma":
-                    "kept-together: does not host db01, which is on beta and must stay together with this virtual machine (rule \"pair\")",
+                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
             ])
     }
 
@@ -107,7 +107,7 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.concession) == [
-                "breaks the soft rule \"pair\", which asks for this virtual machine to run together with db01 on server gamma",
+                "does not satisfy the soft rule \"pair\", which asks for this virtual machine to run together with db01 on server gamma",
                 "hosts web01, so choosing this server breaks the soft rule \"spread\"",
             ])
     }

@@ -146,7 +146,7 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
-        #expect(machine.cause.contains("not deleted, because server beta, which wrote it, is unreachable"))
+        #expect(machine.cause.contains("left over, because server beta is unreachable"))
     }
 
     /// The requests that can replace a task that waits for a stopped agent.
@@ -187,7 +187,7 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
-        #expect(machine.cause.contains("not deleted, because server beta, which wrote it, was removed from the pool"))
+        #expect(machine.cause.contains("left over, because server beta was removed from the pool"))
         #expect(pool.scene.state.inconsistency == nil)
     }
 

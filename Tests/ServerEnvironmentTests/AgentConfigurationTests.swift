@@ -60,23 +60,23 @@ struct AgentConfigurationTests {
     func refusesValues() throws {
         let peer: [String: Any] = ["server": 2, "name": "b", "address": "b:1", "key": String(repeating: "0", count: 64)]
         let cases: [(key: String, value: Any?, reason: String)] = [
-            ("pool", "pool", "`pool` is not a UUID"),
-            ("storage", "", "`storage` is not a UUID"),
-            ("server", 0, "`server` is 0"),
-            ("server", -1, "it is not JSON, or a number is out of range"),
+            ("pool", "pool", "`pool` must be a UUID"),
+            ("storage", "", "`storage` must be a UUID"),
+            ("server", 0, "`server` must be 1 or higher"),
+            ("server", -1, "it has a syntax error or a number out of range"),
             ("server", "one", "`server` has the wrong type"),
             ("name", "a b", "`name` must have 1 to 63 letters, digits, dots, hyphens or underscores"),
-            ("poolName", "", "`poolName` is empty or too long"),
-            ("peerAddress", "localhost", "`peerAddress` is not HOST:PORT"),
-            ("queryAddress", String(repeating: ":", count: 261), "`queryAddress` is not HOST:PORT"),
+            ("poolName", "", "`poolName` must be 1 to 256 bytes long"),
+            ("peerAddress", "localhost", "`peerAddress` must have the form HOST:PORT"),
+            ("queryAddress", String(repeating: ":", count: 261), "`queryAddress` must have the form HOST:PORT"),
             ("queryAddress", "127.0.0.1:8899", "`peerAddress` and `queryAddress` are the same"),
             ("roles", ["master"], "`roles` may only contain `vm` and `utility`"),
             ("hypervisor", "kvm", "`hypervisor` has an unknown value"),
             ("initialPeers", [peer, peer], "`initialPeers` contains a server twice"),
-            ("initialPeers", [peer.merging(["server": 0]) { $1 }], "`initialPeers` has a server with the number 0"),
+            ("initialPeers", [peer.merging(["server": 0]) { $1 }], "each `server` in `initialPeers` must be 1 or higher"),
             ("initialPeers", [peer.merging(["name": ""]) { $1 }], "`initialPeers` has a server with an invalid name"),
-            ("initialPeers", [peer.merging(["address": "b"]) { $1 }], "`initialPeers` has an address that is not HOST:PORT"),
-            ("initialPeers", [peer.merging(["key": "b"]) { $1 }], "`initialPeers` has a key that is not 64 hexadecimal digits"),
+            ("initialPeers", [peer.merging(["address": "b"]) { $1 }], "each `address` in `initialPeers` must have the form HOST:PORT"),
+            ("initialPeers", [peer.merging(["key": "b"]) { $1 }], "each `key` in `initialPeers` must be 64 hexadecimal digits"),
             ("timing", ["heartbeatMilliseconds": 4, "electionMilliseconds": 250], "`timing.heartbeatMilliseconds` must be 5 to 10000"),
             (
                 "timing", ["heartbeatMilliseconds": 50, "electionMilliseconds": 99],
@@ -106,7 +106,7 @@ struct AgentConfigurationTests {
 
             let error = refusal { () throws(EnvironmentError) in try bad.write(to: directory) }
 
-            #expect(error == .badConfiguration(path: directory.configurationFile, reason: "`server` is 0"))
+            #expect(error == .badConfiguration(path: directory.configurationFile, reason: "`server` must be 1 or higher"))
             #expect(!directory.isFounded)
         }
     }
@@ -120,7 +120,7 @@ struct AgentConfigurationTests {
             let long = refusal { () throws(EnvironmentError) in _ = try AgentConfiguration(directory) }
 
             #expect(
-                broken == .badConfiguration(path: directory.configurationFile, reason: "it is not JSON, or a number is out of range"))
+                broken == .badConfiguration(path: directory.configurationFile, reason: "it has a syntax error or a number out of range"))
             #expect(long == .refused(operation: "read", path: directory.configurationFile, reason: "it has more than 1048576 bytes"))
         }
     }

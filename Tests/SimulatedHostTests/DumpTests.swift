@@ -33,7 +33,8 @@ import Testing
         _ = scene.begin(.destroy(domain: running))
         let told = scene.elapse(1_000)
 
-        #expect(refused == .failed(cause: "The guest of domain 1 has not ended, or the domain is being destroyed."))
+        let cause = "The memory of domain 1 can be dumped only after a crash or shutdown, and before the domain is destroyed."
+        #expect(refused == .failed(cause: cause))
         #expect(told.contains(.completed(dump, .failed(cause: "Domain 1 does not exist."))))
         #expect(!told.events.contains { $0.contains("dumped") })
     }

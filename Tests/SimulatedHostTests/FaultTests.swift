@@ -66,7 +66,7 @@ struct FaultTests {
 
         let again = scene.model.control(.endGuest(domain: 1, .crash), now: scene.now)
 
-        #expect(again == "The guest of domain 1 has ended.")
+        #expect(again == "Domain 1 has already shut down or crashed.")
     }
 
     @Test("a domain that was paused without the agent runs again after an unpause")

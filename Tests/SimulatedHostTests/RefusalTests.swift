@@ -66,7 +66,7 @@ struct RefusalTests {
 
         #expect(building == .failed(cause: "Domain 2 is still being built."))
         #expect(again == .failed(cause: "Domain 1 is not paused."))
-        #expect(ended == .failed(cause: "The guest of domain 1 has ended."))
+        #expect(ended == .failed(cause: "Domain 1 has already shut down or crashed."))
         #expect(absent == .failed(cause: "Domain 99 does not exist."))
     }
 

@@ -52,26 +52,35 @@ struct SettingsTests {
             (#"{"memory":-1}"#, "`memory` must be 0 to 67108864 MiB"),
             (#"{"memory":100,"reserve":101}"#, "`reserve` must be between 0 and `memory`"),
             (#"{"processors":0}"#, "`processors` must be 1 to 4096"),
-            (#"{"cards":[{"name":"eth0","kilobitsPerSecond":0}],"bridges":[]}"#, "the card eth0 has an invalid speed"),
-            (#"{"cards":[]}"#, "the bridge xenbr0 names a card that the server does not have"),
-            (#"{"bridges":[{"name":"a","cards":[]},{"name":"a","cards":[]}]}"#, "bridges names something twice"),
-            (#"{"bridges":[{"name":"","cards":[]}]}"#, "bridges has an item whose name is empty or too long"),
+            (
+                #"{"cards":[{"name":"eth0","kilobitsPerSecond":0}],"bridges":[]}"#,
+                "`kilobitsPerSecond` of the card eth0 must be 1 to 1000000000000"
+            ),
+            (#"{"cards":[]}"#, "the bridge xenbr0 uses a card that is missing from `cards`"),
+            (#"{"bridges":[{"name":"a","cards":[]},{"name":"a","cards":[]}]}"#, "`bridges` has the same name twice"),
+            (#"{"bridges":[{"name":"","cards":[]}]}"#, "each name in `bridges` must be 1 to 1024 bytes long"),
             (
                 #"{"storageRoots":[{"path":"OVS","shared":true,"mebibytes":1}]}"#,
-                "the storage root OVS is not an absolute path without a trailing slash"
+                "the storage root OVS must begin with a slash"
             ),
-            (#"{"storageRoots":[{"path":"/OVS","shared":true,"mebibytes":-1}]}"#, "the storage root /OVS has an invalid size"),
-            (#"{"domainTypes":["pv","pv"]}"#, "domainTypes must list pv, pvh or hvm, each at most once"),
-            (#"{"domainTypes":[]}"#, "domainTypes must list pv, pvh or hvm, each at most once"),
+            (
+                #"{"storageRoots":[{"path":"/OVS","shared":true,"mebibytes":-1}]}"#,
+                "`mebibytes` of the storage root /OVS must be 0 to 1073741824"
+            ),
+            (#"{"domainTypes":["pv","pv"]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),
+            (#"{"domainTypes":[]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),
             (
                 #"{"processor":{"features":"avx2"}}"#,
-                "processor.features is not up to 32 words of 8 hexadecimal digits"
+                "`processor.features` must have the format of hw_caps in `xl info`, such as bfebfbff:77fef3ff"
             ),
-            (#"{"processor":{"liveDomainTypes":["king"]}}"#, "processor.liveDomainTypes must list pv, pvh or hvm, each at most once"),
-            (#"{"processor":{"nodes":0}}"#, "processor has a count outside 1 to 65536, or a name that is too long"),
-            (#"{"durations":{"create":[2,1]}}"#, "a duration is not [least, most] in milliseconds, at most 86400000"),
-            (#"{"memory":"much"}"#, "it is not the JSON of a simulated host (look at memory)"),
-            (#"{"memory""#, "it is not the JSON of a simulated host (it cannot be parsed)"),
+            (#"{"processor":{"liveDomainTypes":["king"]}}"#, "`processor.liveDomainTypes` must list pv, pvh or hvm, each at most once"),
+            (#"{"processor":{"nodes":0}}"#, "`processor.nodes` must be 1 to 65536"),
+            (
+                #"{"durations":{"create":[2,1]}}"#,
+                "each value in `durations` must be a range of milliseconds, such as [100, 500]. The limit is one day"
+            ),
+            (#"{"memory":"much"}"#, "`memory` has the wrong type"),
+            (#"{"memory""#, "it has a syntax error or a number out of range"),
         ])
     func refuses(text: String, reason: String) {
         #expect(refusal(text) == "simulated.json cannot be used, because \(reason). Correct the file, or delete it to use the defaults.")

@@ -127,7 +127,8 @@ struct DeviceTests {
     func refusedDictionary(_ line: String) {
         let message = refusal("name = 't'\n\(line)")
 
-        #expect(message?.contains("no commas in its value.") == true, "\(message ?? "accepted")")
+        let cures = ["Use one word that begins with a letter.", "Write one value, without commas."]
+        #expect(cures.contains { message?.contains($0) == true }, "\(message ?? "accepted")")
     }
 
     @Test("trust is written as xl's flag, and a VLAN keeps its leading zeros")

@@ -88,8 +88,8 @@ struct KeyTests {
         #expect(settings.commandLine == nil && settings.uuid == nil && settings.domainType == .paravirtualized)
         #expect(
             configuration.warnings.map(\.message) == [
-                "The key `type` is empty, so it is removed.",
-                "The key `builder` is empty, so it is removed.",
+                "The key `type` is ignored, because it is empty.",
+                "The key `builder` is ignored, because it is empty.",
             ])
     }
 }

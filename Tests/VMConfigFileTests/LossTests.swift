@@ -6,19 +6,19 @@ struct LossTests {
     @Test(
         "each loss has a warning with its position",
         arguments: [
-            ("builder = 'hvm'; type = 'pv'", 11, "The builder hvm contradicts the type pv. Only the type is kept."),
-            ("uuid = None", 1, "The key `uuid` is None, so it is removed."),
-            ("wibble = [ None ]", 10, "The value None in `wibble` becomes an empty string."),
-            ("wibble = { 'a': None }", 10, "The value None in `wibble` becomes an empty string."),
+            ("builder = 'hvm'; type = 'pv'", 11, "The key `builder` is ignored, because it contradicts type = \"pv\"."),
+            ("uuid = None", 1, "The key `uuid` is ignored, because its value is None."),
+            ("wibble = [ None ]", 10, "The value None in `wibble` is read as an empty string."),
+            ("wibble = { 'a': None }", 10, "The value None in `wibble` is read as an empty string."),
             ("disk = ''", 8, "The key `disk` should be a list. The empty string is read as an empty list."),
             ("disk = [ '/a,,xvda,discard,no-discard' ]", 10, "The disk parameter `discard` is set twice. The last value is used."),
             ("disk = [ '/a,,xvda,trusted,untrusted' ]", 10, "The disk parameter `trusted` is set twice. The last value is used."),
             ("disk = [ '/a,,xvda,cdrom,devtype=disk' ]", 10, "The disk parameter `devtype` is set twice. The last value is used."),
             ("disk = [ '/a,,xvda,w,access=ro' ]", 10, "The disk parameter `access` is set twice. The last value is used."),
-            ("disk = [ '/a,,xvda,backend=' ]", 10, "The disk parameter `backend` is empty. It is removed, and the default is used."),
-            ("vif = [ 'mac=' ]", 9, "The interface parameter `mac` is empty. It is removed, and the default is used."),
+            ("disk = [ '/a,,xvda,backend=' ]", 10, "The disk parameter `backend` is empty, so the default is used."),
+            ("vif = [ 'mac=' ]", 9, "The interface parameter `mac` is empty, so the default is used."),
             ("vif = [ 'trusted,untrusted' ]", 9, "The interface parameter \"trusted\" is set twice. The last value is used."),
-            ("vif = [ 'rate=9b/s' ]", 9, "The rate \"9b/s\" is not a whole number of bytes. It is rounded down, as in xl."),
+            ("vif = [ 'rate=9b/s' ]", 9, "The rate \"9b/s\" is in bits. It is rounded down to whole bytes (1B/s), as in xl."),
         ])
     func named(_ line: String, _ column: Int, _ message: String) throws {
         let warnings = try configuration(line).warnings

@@ -35,7 +35,7 @@ struct RenderingTests {
 
         #expect(
             warnings.map(\.message) == [
-                "The key `vncconsole` is only for xm. It is kept, but xl ignores it.", "Xen ignores hap.", "Xen ignores pci.",
+                "The key `vncconsole` is only for xm, so xl ignores it.", "Xen ignores hap.", "Xen ignores pci.",
             ])
     }
 
@@ -80,7 +80,7 @@ struct RenderingTests {
                     {
                       "line": 4,
                       "column": 1,
-                      "message": "The key `wibble` is unknown, but kept. Check the spelling."
+                      "message": "The key `wibble` is unknown. Check the spelling."
                     }
                   ]
                 }
@@ -127,7 +127,7 @@ struct RenderingTests {
                 disk xvda          /x, raw, shared, read and write
                 vif 0              00:16:3e:00:00:01, default bridge, rate 8Mb/s, vlan 7
                 wibble             1,two,
-                warning: t.cfg:4:1: The key `wibble` is unknown, but kept. Check the spelling.
+                warning: t.cfg:4:1: The key `wibble` is unknown. Check the spelling.
 
                 """)
     }

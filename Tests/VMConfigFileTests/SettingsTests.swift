@@ -97,13 +97,13 @@ struct SettingsTests {
     @Test(
         "an unusual value that is accepted gets a warning with its position",
         arguments: [
-            ("wibble = 1", 2, 1, "The key `wibble` is unknown, but kept. Check the spelling."),
-            ("dhcp = 'on'", 2, 1, "The key `dhcp` is only for xm. It is kept, but xl ignores it."),
-            ("pae = 7", 2, 7, "The key `pae` should be a number from 0 to 1, not 7. The value is kept."),
-            ("cpu_weight = 'x'", 2, 14, "The key `cpu_weight` should be a number from 1 to 65535, not \"x\". The value is kept."),
+            ("wibble = 1", 2, 1, "The key `wibble` is unknown. Check the spelling."),
+            ("dhcp = 'on'", 2, 1, "The key `dhcp` is only for xm, so xl ignores it."),
+            ("pae = 7", 2, 7, "The key `pae` should be a number from 0 to 1, not 7. Correct the value."),
+            ("cpu_weight = 'x'", 2, 14, "The key `cpu_weight` should be a number from 1 to 65535, not \"x\". Correct the value."),
             ("vcpus = 010", 2, 9, "The number \"010\" has a leading zero, so it is octal and means 8."),
             ("vcpus = '010'", 2, 9, "The value of `vcpus` has a leading zero, so it is octal and means 8."),
-            ("vnuma = None", 2, 1, "The key `vnuma` is None, so it is removed."),
+            ("vnuma = None", 2, 1, "The key `vnuma` is ignored, because its value is None."),
             ("pci = [ 'a' 'b' ]", 2, 13, "Two adjacent strings are joined. A comma may be missing between them."),
             ("boot = 'xyz'", 2, 8, "The boot order \"xyz\" has letters other than c (disk), d (CD), n (network) and a (floppy)."),
             ("vif = 'bridge=b'", 2, 7, "The key `vif` should be a list. Its value is read as a list with one element."),

@@ -30,6 +30,8 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
             "The private key does not belong to the certificate. Restore the right key, or request a new certificate."
         case .signatureRefused(let queue):
             "The signing request was altered, or signed with the wrong key\(queue.clause). Create a new request, and send it unchanged."
+        case .chainRefused(.notVerified(_, _, let reason)):
+            "The certificate could not be verified (\(reason)). Check this computer's clock, and that this pool issued the certificate."
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):

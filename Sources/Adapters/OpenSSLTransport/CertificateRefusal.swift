@@ -38,33 +38,33 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             "The other server presented no certificate. Only members of the pool may connect here. Join that server to the pool first."
         case .notVerified where isExpired:
             """
-            The certificate has expired. Compare the clocks of both servers. If they agree, restart the agent of the other server \
-            to renew the certificate.
+            The remote server's certificate has expired. Compare that server's clock with the local clock. \
+            If they agree, restart that server's agent to renew the certificate.
             """
         case .notVerified where isNotYetValid:
-            "The certificate is not valid yet. Synchronize the clocks of both servers. They may differ by at most 30 s."
-        case .notVerified(_, let depth, let reason):
-            "The certificate could not be verified (\(reason), depth \(depth)). Use a certificate that this pool issued."
+            "The remote server's certificate is not valid yet. Synchronize that server's clock and the local clock to within 30 s."
+        case .notVerified(_, _, let reason):
+            "The remote server's certificate could not be verified (\(reason)). Check that this is a server of your pool."
         case .noIdentity:
             "The certificate belongs to neither a server nor an account of a pool. Use a certificate that this pool issued."
         case .foreignPool(let identity):
             "The certificate belongs to another server pool (\(identity)). Use a certificate that this pool issued."
         case .wrongRole(let identity):
             "The certificate belongs to \(identity), which is not a server. Use the certificate of a server of this pool."
-        case .otherKey(let expected):
+        case .otherKey:
             """
-            The server does not have the expected key (SHA-256 \(expected.hexadecimal)). \
-            If that server was removed or has rejoined the pool, use another server's address. \
-            If not, somebody may be intercepting the connection.
+            The server does not have the expected key. \
+            Either it was removed or has rejoined the pool, or somebody is intercepting the connection. Use another server's address.
             """
         case .unknownServer(let identity):
             """
-            The server \(identity) is not a current member of the pool, or its key has changed. If `ovm server ls` still shows that \
-            server, remove it with `ovm server remove`. To use the server again, join it with an empty data directory.
+            The server with ID \(identity.serverID?.description ?? identity.uri) is not a current member of the pool, or its key has \
+            changed. If `ovm server ls -o wide` still shows this ID, remove the server with `ovm server remove`. \
+            To use the server again, join it with an empty data directory.
             """
-        case .authorityNotPresented(let pinned):
+        case .authorityNotPresented:
             """
-            The server did not present the certificate authority from the join token (SHA-256 of its key: \(pinned.hexadecimal)). \
+            The server did not present the certificate authority from the join token. \
             Either the pool has replaced its authority since the token was created, or somebody is intercepting the connection. \
             Create a new token on a server of the pool: `ovm pool token create`.
             """

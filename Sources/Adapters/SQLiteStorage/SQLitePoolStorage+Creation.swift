@@ -18,7 +18,9 @@ extension SQLitePoolStorage {
         let files = StorageFiles(path: path)
         try files.requireFolderPrivacy()
         guard try !files.exist() else {
-            throw .cannotOpen(path: path, reason: "A database already exists there, and ovm never overwrites one.")
+            throw .cannotOpen(
+                path: path,
+                reason: "ovm must create a new database there, but files of an old one are in the way. Move them to another folder.")
         }
         let draft = StorageFiles(path: path + ".new")
         try draft.remove()

@@ -19,13 +19,15 @@ extension AgentConfiguration {
     ///
     /// Only the size of addresses is checked here. They are parsed where they are used.
     var fault: String? {
-        guard UniqueIdentifier(pool) != nil else { return "`pool` is not a UUID" }
-        guard UniqueIdentifier(storage) != nil else { return "`storage` is not a UUID" }
-        guard server > 0 else { return "`server` is 0" }
+        guard UniqueIdentifier(pool) != nil else { return "`pool` must be a UUID" }
+        guard UniqueIdentifier(storage) != nil else { return "`storage` must be a UUID" }
+        guard server > 0 else { return "`server` must be 1 or higher" }
         guard ServerName(name) != nil else { return "`name` must have 1 to 63 letters, digits, dots, hyphens or underscores" }
-        guard (1...Self.longestPoolName).contains(poolName.utf8.count) else { return "`poolName` is empty or too long" }
+        guard (1...Self.longestPoolName).contains(poolName.utf8.count) else {
+            return "`poolName` must be 1 to \(Self.longestPoolName) bytes long"
+        }
         for (key, address) in [("peerAddress", peerAddress), ("queryAddress", queryAddress)] {
-            guard Self.isPossible(address) else { return "`\(key)` is not HOST:PORT" }
+            guard Self.isPossible(address) else { return "`\(key)` must have the form HOST:PORT" }
         }
         guard peerAddress != queryAddress else { return "`peerAddress` and `queryAddress` are the same" }
         guard roles.count <= 2, roles.allSatisfy({ ServerRoles(word: $0) != nil }) else {
@@ -46,11 +48,11 @@ extension AgentConfiguration {
         guard initialPeers.count <= Self.mostPeers else { return "`initialPeers` has more than \(Self.mostPeers) servers" }
         guard Set(initialPeers.map(\.server)).count == initialPeers.count else { return "`initialPeers` contains a server twice" }
         for peer in initialPeers {
-            guard peer.server > 0 else { return "`initialPeers` has a server with the number 0" }
+            guard peer.server > 0 else { return "each `server` in `initialPeers` must be 1 or higher" }
             guard ServerName(peer.name) != nil else { return "`initialPeers` has a server with an invalid name" }
-            guard Self.isPossible(peer.address) else { return "`initialPeers` has an address that is not HOST:PORT" }
+            guard Self.isPossible(peer.address) else { return "each `address` in `initialPeers` must have the form HOST:PORT" }
             guard peer.key.utf8.count == 64, peer.key.allSatisfy(\.isHexDigit) else {
-                return "`initialPeers` has a key that is not 64 hexadecimal digits"
+                return "each `key` in `initialPeers` must be 64 hexadecimal digits"
             }
         }
         return nil
@@ -91,7 +93,7 @@ extension AgentConfiguration {
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context): "\(place(context)) has the wrong type"
         case DecodingError.dataCorrupted(let context) where !context.codingPath.isEmpty: "\(place(context)) has an unknown value"
         // The decoder does not name the key if a number is out of range.
-        default: "it is not JSON, or a number is out of range"
+        default: "it has a syntax error or a number out of range"
         }
     }
 

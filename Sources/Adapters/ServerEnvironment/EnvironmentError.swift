@@ -47,8 +47,10 @@ package enum EnvironmentError: Error, Hashable, Sendable {
         case .outdated(let path, let runs, let server):
             """
             The data directory \(path) is an old copy. The directory lacks changes that this server had already stored for the pool. \
-            On another server, run `ovm server remove \(server)`. Then, on this server, rename \(path) and run `ovm pool join`. \
-            If this is the pool's only server, run `rm -r \(runs)` instead, and start the agent. Changes made after the copy are lost.
+            If the pool has other servers, run `ovm server remove \(server)` on one of them. \
+            Then, on this server, rename \(path) and run `ovm pool join`. \
+            If the pool has no other server, you can use the old copy and lose those changes. \
+            To do so, delete the counter that detects old copies (`rm -r \(runs)`), then start the agent.
             """
         case .noFreePort:
             "No free port was found on 127.0.0.1. Stop some programs, then try again."

@@ -60,7 +60,7 @@ extension FactsDocument {
         guard (0...memory).contains(reserve) else { throw DocumentFault("`reserve` must be between 0 and `memory`") }
         guard (1...limits.processors).contains(processors) else { throw DocumentFault("`processors` must be 1 to \(limits.processors)") }
         for (what, count) in [("cards", cards.count), ("bridges", bridges.count), ("storageRoots", storageRoots.count)] {
-            guard count <= limits.listedItems else { throw DocumentFault("\(what) has more than \(limits.listedItems) items") }
+            guard count <= limits.listedItems else { throw DocumentFault("`\(what)` has more than \(limits.listedItems) items") }
         }
         return SimulatedCapacity(
             memory: Mebibytes(memory), reserve: Mebibytes(reserve), processors: processors, cards: try checkedCards(),
@@ -73,7 +73,7 @@ extension FactsDocument {
         var checked: [NetworkInterfaceCard] = []
         for card in cards {
             guard (1...SimulatedHostLimits.speed.count).contains(card.kilobitsPerSecond) else {
-                throw DocumentFault("the card \(card.name) has an invalid speed")
+                throw DocumentFault("`kilobitsPerSecond` of the card \(card.name) must be 1 to \(SimulatedHostLimits.speed.count)")
             }
             checked.append(NetworkInterfaceCard(name: card.name, speed: KilobitsPerSecond(card.kilobitsPerSecond)))
         }
@@ -85,7 +85,7 @@ extension FactsDocument {
         let known = Set(cards.map(\.name))
         for bridge in bridges {
             guard bridge.cards.count <= SimulatedHostLimits.listedItems, bridge.cards.allSatisfy(known.contains) else {
-                throw DocumentFault("the bridge \(bridge.name) names a card that the server does not have")
+                throw DocumentFault("the bridge \(bridge.name) uses a card that is missing from `cards`")
             }
         }
         return bridges.map { NetworkBridge(name: $0.name, cards: $0.cards) }
@@ -95,15 +95,16 @@ extension FactsDocument {
         try requireNames(storageRoots.map(\.path), of: "storageRoots")
         var checked: [StorageRoot] = []
         for root in storageRoots {
-            guard root.path.hasPrefix("/"), root.path == "/" || !root.path.hasSuffix("/") else {
-                throw DocumentFault("the storage root \(root.path) is not an absolute path without a trailing slash")
+            guard root.path.hasPrefix("/") else { throw DocumentFault("the storage root \(root.path) must begin with a slash") }
+            guard root.path == "/" || !root.path.hasSuffix("/") else {
+                throw DocumentFault("the storage root \(root.path) must not end with a slash")
             }
             // One PiB is 2^30 MiB.
             guard (0...1_024 * 1_024 * 1_024).contains(root.mebibytes) else {
-                throw DocumentFault("the storage root \(root.path) has an invalid size")
+                throw DocumentFault("`mebibytes` of the storage root \(root.path) must be 0 to 1073741824")
             }
             guard root.identity.map({ (1...SimulatedHostLimits.nameBytes).contains($0.utf8.count) }) ?? true else {
-                throw DocumentFault("the storage root \(root.path) has an identity that is empty or too long")
+                throw DocumentFault("`identity` of the storage root \(root.path) must be 1 to \(SimulatedHostLimits.nameBytes) bytes long")
             }
             checked.append(
                 StorageRoot(path: root.path, isShared: root.shared, capacity: Mebibytes(root.mebibytes), identity: root.identity))
@@ -115,16 +116,16 @@ extension FactsDocument {
         let types = words.prefix(DomainType.allCases.count + 1).map { DomainType(rawValue: $0) }
         let known = types.compactMap { $0 }
         guard mayBeEmpty || !known.isEmpty, known.count == types.count, known.count == words.count, Set(known).count == known.count else {
-            throw DocumentFault("\(what) must list pv, pvh or hvm, each at most once")
+            throw DocumentFault("`\(what)` must list pv, pvh or hvm, each at most once")
         }
         return known
     }
 
     private func requireNames(_ names: [String], of what: String) throws(DocumentFault) {
         guard names.allSatisfy({ (1...SimulatedHostLimits.nameBytes).contains($0.utf8.count) }) else {
-            throw DocumentFault("\(what) has an item whose name is empty or too long")
+            throw DocumentFault("each name in `\(what)` must be 1 to \(SimulatedHostLimits.nameBytes) bytes long")
         }
-        guard Set(names).count == names.count else { throw DocumentFault("\(what) names something twice") }
+        guard Set(names).count == names.count else { throw DocumentFault("`\(what)` has the same name twice") }
     }
 }
 

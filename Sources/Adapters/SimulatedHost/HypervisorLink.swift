@@ -161,7 +161,7 @@ final class HypervisorLink {
         channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil)
     }
 
-    private static func text(of error: any Error) -> String {
+    static func text(of error: any Error) -> String {
         switch error {
         case let error as IOError: "The system reported: \(SystemText.error(error.errnoCode))."
         case let error as SimulatedHostError: error.message

@@ -30,7 +30,11 @@ struct ProcessorFactsDocument: Codable, Sendable {
     func facts(of count: Int) throws(DocumentFault) -> ProcessorFacts {
         let usual = SimulatedCapacity.usualProcessor(of: count)
         guard let features = features.map({ ProcessorFeatures($0) }) ?? usual.features else {
-            throw DocumentFault("processor.features is not up to \(ProcessorFeatures.mostWords) words of 8 hexadecimal digits")
+            throw DocumentFault("`processor.features` must have the format of hw_caps in `xl info`, such as bfebfbff:77fef3ff")
+        }
+        let counts = [("sockets", sockets), ("coresPerSocket", coresPerSocket), ("threadsPerCore", threadsPerCore), ("nodes", nodes)]
+        for (key, number) in counts where !ProcessorFacts.counts.contains(number ?? 1) {
+            throw DocumentFault("`processor.\(key)` must be 1 to \(ProcessorFacts.counts.upperBound)")
         }
         let live = try liveDomainTypes.map { (words) throws(DocumentFault) in
             try FactsDocument.checkedTypes(words, "processor.liveDomainTypes", mayBeEmpty: true)
@@ -40,7 +44,7 @@ struct ProcessorFactsDocument: Codable, Sendable {
                 vendor: vendor ?? usual.vendor, model: model ?? usual.model, sockets: sockets ?? usual.sockets,
                 coresPerSocket: coresPerSocket ?? usual.coresPerSocket, threadsPerCore: threadsPerCore ?? usual.threadsPerCore,
                 nodes: nodes ?? usual.nodes, features: features, liveDomainTypes: live ?? usual.liveDomainTypes)
-        else { throw DocumentFault("processor has a count outside 1 to \(ProcessorFacts.counts.upperBound), or a name that is too long") }
+        else { throw DocumentFault("`processor.vendor` and `processor.model` must be short names in printable ASCII") }
         return facts
     }
 }

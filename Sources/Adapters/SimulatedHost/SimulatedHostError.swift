@@ -33,7 +33,7 @@ package enum SimulatedHostError: Error, Hashable, Sendable {
         case .badSettings(let path, let reason):
             "\(path) cannot be used, because \(reason). Correct the file, or delete it to use the defaults."
         case .system(let operation, let path, let code):
-            "The system refused to \(operation) \(path): \(SystemText.error(code)). Fix the cause, then try again."
+            "The simulated host cannot \(operation) \(path): \(SystemText.error(code)). Fix the cause, then try again."
         }
     }
 }

@@ -22,7 +22,7 @@ package struct SimulatedHostFolder: Hashable, Sendable {
     func requireUsable() throws(SimulatedHostError) {
         guard socket.utf8.count <= SimulatedHostLimits.socketPathBytes else { throw .socketPathTooLong(path: socket) }
         var status = stat()
-        guard lstat(path, &status) == 0 else { throw .system(operation: "look at", path: path, code: errno) }
+        guard lstat(path, &status) == 0 else { throw .system(operation: "access", path: path, code: errno) }
         guard status.st_mode & S_IFMT == S_IFDIR else { throw .system(operation: "use", path: path, code: ENOTDIR) }
         guard status.st_uid == geteuid() else { throw .notOwned(path: path) }
         guard status.st_mode & 0o077 == 0 else { throw .notPrivate(path: path, mode: status.st_mode & 0o777) }
@@ -99,7 +99,7 @@ enum BoundedFile {
             throw .system(operation: "read", path: path, code: errno)
         }
         var status = stat()
-        guard fstat(descriptor.number, &status) == 0 else { throw .system(operation: "look at", path: path, code: errno) }
+        guard fstat(descriptor.number, &status) == 0 else { throw .system(operation: "access", path: path, code: errno) }
         guard status.st_mode & S_IFMT == S_IFREG else { throw .badSettings(path: path, reason: "it is not a regular file") }
         var bytes: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 4_096)

@@ -47,13 +47,14 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .stillBuilding(let number): "Domain \(number) is still being built."
         case .notPaused(let number): "Domain \(number) is not paused."
         case .notRunning(let number): "Domain \(number) does not run."
-        case .alreadyEnded(let number): "The guest of domain \(number) has ended."
+        case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."
         case .aboveMaximum(let number): "The size exceeds the maximum memory or virtual CPUs of domain \(number)."
         case .badName: "The name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration is below zero or longer than a day."
-        case .notEnded(let number): "The guest of domain \(number) has not ended, or the domain is being destroyed."
-        case .notSuspended(let number): "The guest of domain \(number) is not suspended."
+        case .notEnded(let number):
+            "The memory of domain \(number) can be dumped only after a crash or shutdown, and before the domain is destroyed."
+        case .notSuspended(let number): "Domain \(number) is not suspended."
         case .suspendCutShort(let number): "The agent stopped during the suspend of domain \(number), so the guest was resumed."
         case .noSuchImage(let path):
             "The image \(path) was deleted, perhaps by an earlier resume. Discard the saved memory: `ovm vm stop NAME --force`."

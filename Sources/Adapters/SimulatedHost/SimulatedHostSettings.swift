@@ -34,13 +34,13 @@ package struct SimulatedHostSettings: Hashable, Sendable {
         do {
             document = try JSONDecoder().decode(SettingsDocument.self, from: Data(bytes))
         } catch {
-            throw .badSettings(path: path, reason: "it is not the JSON of a simulated host (\(Self.place(of: error)))")
+            throw .badSettings(path: path, reason: Self.reason(of: error))
         }
         do throws(DocumentFault) {
             capacity = try document.facts.capacity()
             durations = try document.durations?.durations() ?? SimulatedDurations()
             sharedFolder = document.sharedFolder
-            guard sharedFolder?.hasPrefix("/") ?? true else { throw DocumentFault("`sharedFolder` is not an absolute path") }
+            guard sharedFolder?.hasPrefix("/") ?? true else { throw DocumentFault("`sharedFolder` must be an absolute path") }
         } catch {
             throw .badSettings(path: path, reason: error.reason)
         }
@@ -57,15 +57,15 @@ package struct SimulatedHostSettings: Hashable, Sendable {
         }
     }
 
-    /// Returns the key that caused a decoding error. The value is left out because it may be long.
-    private static func place(of error: any Error) -> String {
-        let keys: [any CodingKey]
+    /// Returns the key that caused a decoding error, as part of a sentence. The value is left out because it may be long.
+    private static func reason(of error: any Error) -> String {
+        func name(_ keys: [any CodingKey]) -> String { keys.map { $0.intValue.map { "[\($0)]" } ?? $0.stringValue }.joined(separator: ".") }
         switch error {
-        case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context): keys = context.codingPath
-        case DecodingError.keyNotFound(let key, let context): keys = context.codingPath + [key]
-        default: return "it cannot be parsed"
+        case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context):
+            return context.codingPath.isEmpty ? "it must contain a JSON object" : "`\(name(context.codingPath))` has the wrong type"
+        case DecodingError.keyNotFound(let key, let context): return "the key `\(name(context.codingPath + [key]))` is missing"
+        default: return "it has a syntax error or a number out of range"
         }
-        return "look at " + keys.map { $0.intValue.map { "[\($0)]" } ?? $0.stringValue }.joined(separator: ".")
     }
 }
 
@@ -162,7 +162,7 @@ private struct DurationsDocument: Codable {
         guard let bounds else { return nil }
         let longest = Int(SimulatedDurations.longest.wholeNanoseconds / 1_000_000)
         guard bounds.count == 2, bounds[0] >= 0, bounds[1] >= bounds[0], bounds[1] <= longest else {
-            throw DocumentFault("a duration is not [least, most] in milliseconds, at most \(longest)")
+            throw DocumentFault("each value in `durations` must be a range of milliseconds, such as [100, 500]. The limit is one day")
         }
         return SimulatedSpan(.milliseconds(bounds[0]), .milliseconds(bounds[1]))
     }

@@ -37,7 +37,7 @@ extension SimulatedHypervisor: ConsolePort {
             throw failure
         } catch {
             answered.fail(error)
-            throw .lost(cause: "The simulated host could not open the console: \(error).")
+            throw .lost(cause: "The simulated host could not open the console. \(HypervisorLink.text(of: error))")
         }
     }
 

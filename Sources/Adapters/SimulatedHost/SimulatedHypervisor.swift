@@ -187,7 +187,7 @@ extension LinkFailure {
         case .lost: "The connection to the simulated host broke before the answer. The result of the operation is unknown."
         case .timedOut: "The simulated host did not answer in time. The result of the operation is unknown."
         case .nonsense: "The simulated host sent an invalid answer. The result of the operation is unknown."
-        case .cancelled: "The agent stopped waiting for the simulated host. The result of the operation is unknown."
+        case .cancelled: "The agent cancelled its request to the simulated host. The result of the operation is unknown."
         }
     }
 
@@ -197,7 +197,7 @@ extension LinkFailure {
         case .notSent(let reason): .unreachable(reason: "The simulated host could not be reached. \(reason)")
         case .lost: .unreachable(reason: "The connection to the simulated host broke.")
         case .timedOut: .unreachable(reason: "The simulated host did not answer in time.")
-        case .cancelled: .unreachable(reason: "The agent stopped waiting for the simulated host.")
+        case .cancelled: .unreachable(reason: "The agent cancelled its request to the simulated host.")
         case .nonsense: .invalidAnswer(reason: "it cannot be parsed")
         }
     }

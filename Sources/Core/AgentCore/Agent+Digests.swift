@@ -63,12 +63,12 @@ extension Agent {
         guard let own = digests.ownDigest(at: index) else { return }
         let leader = raft.status.leader
         if let leader, leader != identity.server, let digest = digests.digest(of: leader, at: index), digest != own {
+            let name = serverName(identity.server)
             return halt(
                 """
-                The pool data on this server differs from the data on the Server Pool Master (server \(serverName(leader))), at log \
-                entry \(index). Neither version matches a majority of the voting servers. Copy both data directories for analysis. Then \
-                run `ovm server remove \(serverName(identity.server))` on another server, and join this server again with an empty data \
-                directory (`ovm pool join`).
+                The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
+                \(index). Neither version matches a majority of the voting servers. Copy both data directories for analysis. Then run \
+                `ovm server remove \(name)` on another server, and join \(name) again with an empty data directory (`ovm pool join`).
                 """, &effects)
         }
         let others = raft.committedConfiguration.voters.sorted().filter { voter in
@@ -79,11 +79,12 @@ extension Agent {
 
     private mutating func haltBefore(_ majority: [ServerID], at index: LogIndex, _ effects: inout [AgentEffect]) {
         let names = majority.map { serverName($0) }.joined(separator: ", ")
+        let name = serverName(identity.server)
         halt(
             """
-            The pool data on this server differs from the data on the majority of the voting servers (\(names)), at log entry \(index). \
-            Copy this server's data directory for analysis. Then run `ovm server remove \(serverName(identity.server))` on another \
-            server, and join this server again with an empty data directory (`ovm pool join`).
+            The pool data on this server (\(name)) differs from the data on the majority of the voting servers (\(names)), at log entry \
+            \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server, and join \
+            \(name) again with an empty data directory (`ovm pool join`).
             """, &effects)
     }
 

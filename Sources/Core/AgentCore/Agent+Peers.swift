@@ -82,10 +82,10 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                This server has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. First check the network \
-                between the servers. Then run `ovm server ls` on another server. If the list shows a master, this server cannot return to \
-                the pool by itself. In that case, run `ovm server remove \(name)` on the other server. Then join this server again with an \
-                empty data directory (`ovm pool join`).
+                This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. First check \
+                the network between the servers. Then run `ovm server ls` on another server. If the list shows a master, \(name) cannot \
+                return to the pool by itself. In that case, run `ovm server remove \(name)` on that other server. Then join \(name) again \
+                with an empty data directory (`ovm pool join`).
                 """))
     }
 

@@ -141,7 +141,7 @@ extension Agent {
     mutating func say(_ command: PoolCommand, as principal: Principal, _ effects: inout [AgentEffect]) {
         let entry = PoolEntry(command: command, principal: principal, proposedAt: now.wall)
         if entry.refusalOfSize != nil {
-            let text = "This server cannot report to the pool. The report is too large. \(entry.excessOfSize)"
+            let text = "This server cannot send a report to the pool, because the report is too large. \(entry.excessOfSize)"
             if !duties.wasWarnedOfSize { effects.append(.notice(.error, text)) }
             duties.wasWarnedOfSize = true
             return

@@ -184,7 +184,7 @@ struct DomainReconciler: Sendable {
         let limit = pass.limits.patience(with: attempt.operation, machine.reserved.memory)
         guard pass.now - attempt.began >= limit, operations[attempt.id]?.isSilenceLogged == false else { return }
         operations[attempt.id]?.isSilenceLogged = true
-        let silence = "The hypervisor has not answered \(attempt.operation.words) for \(limit.components.seconds) s."
+        let silence = "After \(limit.components.seconds) s, the hypervisor still has not answered \(attempt.operation.words)."
         effects.append(.notice(.error, "An operation on virtual machine \(machine.name) is stuck. \(silence)"))
     }
 

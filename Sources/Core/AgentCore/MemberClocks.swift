@@ -94,7 +94,8 @@ extension Agent {
                 .warning,
                 """
                 The clock of this server is \(abs(difference)) s \(difference > 0 ? "ahead of" : "behind") the clocks of the other voting \
-                servers. The pool does not take its time from this clock. Synchronize the clocks of all servers, for example with NTP.
+                servers. The pool does not use this server's clock as its time source. \
+                Synchronize the clocks of all servers, for example with NTP.
                 """))
         return time
     }

@@ -51,14 +51,15 @@ extension Agent {
             guard !raft.committedConfiguration.members.contains(identity.server) else { return false }
             // The domains that this server lost must be destroyed first. The pool accepts no later run of a removed server.
             guard !hasGivenAway else { return false }
-            halt("Server \(server.name) was removed from the pool. To use it again, join it with an empty data directory.", &effects)
+            halt(
+                "This server (\(server.name)) was removed from the pool. To use it again, join it with an empty data directory.", &effects)
             return false
         }
         if server.storage != identity.storage {
             halt(
                 """
-                Server \(server.name) does not use the data directory with which it joined the pool. \
-                Run `ovm server remove` on another server, then join this server again with an empty data directory.
+                This server (\(server.name)) does not use the data directory with which it joined the pool. \
+                Run `ovm server remove \(server.name)` on another server, then join \(server.name) again with an empty data directory.
                 """, &effects)
             return false
         }
@@ -120,8 +121,9 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The service \(restorer.name) was enabled. The service restores domains outside the pool's control, so this server \
-                    could not return to the pool after the next boot. Disable the service: `\(command)`.
+                    The service \(restorer.name) is now enabled, and restores domains outside the pool's control. \
+                    After its next boot, this server will not return to the pool until the service is disabled. \
+                    Disable it now: `\(command)`.
                     """))
         }
     }

@@ -65,14 +65,16 @@ extension Agent {
             let name = domains.first { $0.domain == stray.domain }?.name ?? ""
             let machine = state.machines[stray.machine]
             let isPlaced = machine?.placement != nil
+            let risk =
+                isPlaced
+                ? "The pool has started this machine too, so two domains may write to the same disks."
+                : "The pool will not start the machine while that domain exists."
             effects.append(
                 .notice(
                     isPlaced ? .error : .warning,
                     """
                     Virtual machine \(machine?.name.text ?? "number \(stray.machine)") runs on this server outside the pool's control, as \
-                    domain \(stray.domain) (\(name)). \
-                    \(isPlaced ? "The pool has its own copy, which uses the same disks" : "That domain blocks `ovm vm start`"). \
-                    Run `xl shutdown \(stray.domain)`.
+                    domain \(stray.domain) (\(name)). \(risk) Run `xl shutdown \(stray.domain)`.
                     """))
         }
         for domain in domains where domain.ownership?.pool == identity.pool && domain.state != .dying {

@@ -101,7 +101,7 @@ extension DomainOperation {
     package var words: String {
         switch self {
         case .createPaused: "the request to build the domain"
-        case .unpause: "the request to run the domain"
+        case .unpause: "the request to unpause the domain"
         case .pause: "the request to pause the domain"
         case .shutdown: "the request to shut down the guest"
         case .reboot: "the request to reboot the guest"
@@ -111,8 +111,8 @@ extension DomainOperation {
         case .suspend: "the request to suspend the guest"
         case .unsuspend: "the request to resume the suspended guest"
         case .removeImage: "the request to delete the memory image"
-        case .sendDomain: "the request to send the guest to the other server"
-        case .receiveDomain: "the request to receive the guest from the other server"
+        case .sendDomain: "the request to send the migrating guest"
+        case .receiveDomain: "the request to receive the migrating guest"
         case .dumpCore: "the request to dump the guest's memory"
         }
     }

@@ -168,7 +168,7 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                Server \(name) cannot reconnect, because `ovm pool recover` has locked it out. If it is still on, switch it off. \
+                Server \(name) cannot reconnect, because `ovm pool recover` has locked it out. Make sure that \(name) is switched off. \
                 Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. Afterwards, the server can join again with an \
                 empty data directory.
                 """

@@ -146,7 +146,8 @@ extension VirtualMachine {
         let (passed, limit) = (agent.now - attempt.began, agent.limits.patience(with: attempt.operation, reserved.memory))
         guard passed >= agent.limits.operationPatience else { return step }
         if passed >= limit {
-            step.report = waiting("The hypervisor has not answered \(attempt.operation.words) for \(limit.components.seconds) s.", agent)
+            step.report = waiting(
+                "After \(limit.components.seconds) s, the hypervisor still has not answered \(attempt.operation.words).", agent)
         }
         if endManner == .destroy, let domain, attempt.operation.kind != .destroy {
             step.operation = .destroy(domain: domain.domain)

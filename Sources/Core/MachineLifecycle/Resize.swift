@@ -36,7 +36,10 @@ extension VirtualMachine {
         if case .resize? = placement?.order?.action {
             return once(
                 operation, attempts,
-                otherwise: "The virtual machine still has \(domain.memory) of memory and \(domain.virtualCPUs) virtual CPUs.")
+                otherwise: """
+                    The hypervisor did not apply the new size. The virtual machine has \(domain.memory) of memory and \
+                    \(domain.virtualCPUs) virtual CPUs.
+                    """)
         }
         if let attempt = attempts[.resize], agent.now - attempt.began < agent.limits.operationRetry { return .wait }
         return .perform(operation)

@@ -42,8 +42,8 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle), because it is \(status.rawValue). That would destroy its saved memory. \
-            \(advice), or discard the saved memory (`ovm vm stop \(name) --force`).
+            Virtual machine \(name) cannot be \(participle), because it is \(status.rawValue). If the machine were \(participle) now, \
+            its saved memory would be lost. \(advice), or discard the saved memory (`ovm vm stop \(name) --force`).
             """)
     }
 
@@ -52,7 +52,8 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        step.forget(image, failure.map { "Server \(name) could not delete the file. \($0)" } ?? "Server \(name) has deleted the file.")
+        let file = "the file with the saved memory"
+        step.forget(image, failure.map { "Server \(name) could not delete \(file). \($0)" } ?? "Server \(name) has deleted \(file).")
         return step
     }
 
@@ -62,7 +63,7 @@ extension VirtualMachine {
     package func leaveImage(_ event: String, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
-        step.forget(image, "The image was not deleted, because server \(servers[image.server].name), which wrote it, \(event).")
+        step.forget(image, "The file with the saved memory is left over, because server \(servers[image.server].name) \(event).")
         return step
     }
 
@@ -99,15 +100,15 @@ extension MachineStep {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
         guard server.isHeard else {
-            return forget(image, "The image was not deleted, because server \(server.name), which wrote it, is unreachable.")
+            return forget(image, "The file with the saved memory is left over, because server \(server.name) is unreachable.")
         }
         explain("The machine was suspended and is now being stopped, so server \(server.name) is deleting its saved memory.")
     }
 
     fileprivate mutating func forget(_ image: SuspendedImage, _ rest: String) {
-        endTask(.done, cause: "The guest can no longer be resumed from its memory image. \(rest)")
+        endTask(.done, cause: "The virtual machine was stopped, and can no longer be resumed. \(rest)")
         machine.phase = .off(.stopped)
-        explain("The guest can no longer be resumed from its memory image. \(rest)", isNoted: false)
+        explain("The virtual machine was stopped, and can no longer be resumed. \(rest)", isNoted: false)
         note(
             .machineImageDiscarded,
             """

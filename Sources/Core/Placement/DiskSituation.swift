@@ -155,14 +155,15 @@ extension PlacementRefusal {
                 """
         case .diskElsewhere(let path, _):
             return """
-                \(Self.adviceAboutSharing(path)) If the disk has moved, choose its new server: \
-                `ovm vm set \(machine) --preferred SERVER`.
+                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server, assign the machine to that server: `ovm \
+                vm set \(machine) --preferred SERVER`.
                 """
         case .diskServerUnknown(let path):
             return """
-                \(Self.adviceAboutSharing(path)) If only one server has the disk, choose that server: \
+                \(Self.adviceAboutSharing(path)) If only one server has the disk, assign the machine to that server: \
                 `ovm vm set \(machine) --preferred SERVER`.
                 """
+        case .seenOutside(let copy): return "Run `xl shutdown \(copy.domain)` on server \(copy.name), then try again."
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
@@ -171,8 +172,8 @@ extension PlacementRefusal {
                 """
         case .storageNotMounted(let root):
             return """
-                Mount \(root), or wait until that storage responds. If the machine no longer needs that storage, run \
-                `ovm vm stop \(machine)` to cancel its automatic start, then start it yourself.
+                Mount \(root), or wait until that storage responds. The pool will then start the machine automatically. \
+                To start the machine without that storage, first cancel the automatic start: `ovm vm stop \(machine)`.
                 """
         default: return nil
         }
@@ -181,7 +182,7 @@ extension PlacementRefusal {
     /// The advice for storage that several servers see without knowing that it is the same.
     private static func adviceAboutSharing(_ path: String) -> String {
         guard !StoragePath.isBelow(path, "/dev") else {
-            return "To check whether servers share a SAN disk, compare its identity in `ovm server show SERVER` for each server."
+            return "If the disk is on a SAN, check that `ovm server show SERVER` prints the same disk ID on each server."
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
         return "If several servers share the folder \(folder), make it a repository: `ovm storage add \(folder.shellWord)`."
@@ -273,10 +274,16 @@ extension PlacementDecision {
             return "End the maintenance of a server: `ovm server maintenance off \(closed.name)`."
         }
         for verdict in verdicts {
-            guard case .refused(.imageNotReached(let image)) = verdict.finding, image.root == nil else { continue }
-            return "Try again when server \(image.name) can take \(machine), or discard the saved memory: `ovm vm stop \(machine) --force`."
+            guard case .refused(.imageNotReached(let image)) = verdict.finding else { continue }
+            let advice = image.root.map { "Mount \($0) on a running server" } ?? "Try again when server \(image.name) can take \(machine)"
+            return "\(advice), or discard the saved memory: `ovm vm stop \(machine) --force`."
         }
-        return nil
+        let absences: [PlacementRefusal] = [.lost, .stopped, .dead, .joining]
+        let isAbsent = { (verdict: PlacementVerdict) in absences.contains { verdict.finding == .refused($0) } }
+        guard verdicts.contains(where: isAbsent), verdicts.allSatisfy({ isAbsent($0) || $0.finding == .refused(.runsThere) }) else {
+            return nil
+        }
+        return "Try again when one of these servers is back. `ovm server ls` shows their status."
     }
 }
 

@@ -177,7 +177,7 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The reason with its figures, as a text that follows a server's name.
     package var message: String {
         switch self {
-        case .seenOutside(let sighting): "cannot start the virtual machine a second time, because \(sighting.words)"
+        case .seenOutside(let sighting): "cannot start the virtual machine while \(sighting.words)"
         case .notPreferred: "is not a preferred server of this virtual machine"
         case .leftOut: "was excluded"
         case .inMaintenance: "is in maintenance"
@@ -194,9 +194,9 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
         case .storageNotShared(let path, let server): "cannot use the disk \(path), which is not on storage shared with server \(server)"
         case .diskElsewhere(let path, let server): "does not have the disk \(path), which exists only on server \(server)"
-        case .diskServerUnknown(let path): "may have a different disk at \(path), because the storage is not shared"
+        case .diskServerUnknown(let path): "cannot safely use \(path), because that path may be a different disk on each server"
         case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"
-        case .volumeIncomplete(let volume, let defect): "cannot open the disk \"\(volume)\", which \(defect.words)"
+        case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
         case .storageNotSeen(let path): "has no storage that contains \(path)"

@@ -83,25 +83,23 @@ package struct RuleConflict: Hashable, Sendable {
             return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
                 ?? "is excluded by an anti-affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
         case .affinity:
-            let place = onlyServer.map { "is on \($0) and " } ?? ""
-            return machines.map { "does not host \($0), which \(place)must stay together with this virtual machine \(reason)" }
-                ?? "is excluded by an affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
+            guard let partners else { return "is excluded by an affinity rule\(rule.map { " (\"\($0)\")" } ?? "")" }
+            return "is excluded by \(rule.map { "rule \"\($0)\"" } ?? "a rule"), which keeps this virtual machine together with \(partners)"
         }
     }
 
     /// The broken soft rule, as a text that follows a server's name.
     package var concession: String {
-        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "an optional placement rule"
+        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"
+        guard let machines, let partners else { return "does not satisfy \(rule)" }
         switch kind {
-        case .antiAffinity: return machines.map { "hosts \($0), so choosing this server breaks \(rule)" } ?? "breaks \(rule)"
-        case .affinity:
-            let place = onlyServer.map { " (now on server \($0))" } ?? ""
-            return machines.map { "does not host \($0)\(place), so choosing this server breaks \(rule)" } ?? "breaks \(rule)"
+        case .antiAffinity: return "hosts \(machines), so choosing this server breaks \(rule)"
+        case .affinity: return "does not satisfy \(rule), which asks for this virtual machine to run together with \(partners)"
         }
     }
 
     /// The names of the machines. Nil if the reader may not see them.
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more machine\(count > 2 ? "s" : "")" : "\($0)" } }
-    /// The server of the other machine, if there is only one. Several machines may be on several servers.
-    private var onlyServer: ServerName? { count == 1 ? server : nil }
+    /// The machines, with the server if there is only one machine. Several machines may be on several servers.
+    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " on server \($0)" } ?? "" : "") } }
 }

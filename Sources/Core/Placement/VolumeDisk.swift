@@ -59,7 +59,7 @@ extension VolumeDefect {
         case .unfinished: "is not complete yet"
         case .deleting: "is being deleted"
         case .copying: "is being copied"
-        case .failed: "could not be created"
+        case .failed: "is in an error state"
         }
     }
 

@@ -43,7 +43,7 @@ extension PoolState {
         case .ready: break
         }
         if let failure = awaited.failures.last {
-            return "The pool last tried server \(directory[failure.server].name), and will try again. \(failure.cause)"
+            return "The start failed on server \(directory[failure.server].name), and the pool will try again. \(failure.cause)"
         }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else { return "The virtual machine starts in a moment." }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {

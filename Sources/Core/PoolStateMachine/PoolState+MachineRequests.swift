@@ -115,7 +115,7 @@ extension PoolState {
         return (server, decision)
     }
 
-    /// One sentence for each reason against a server, with a space after it: `Server alpha is unreachable (the same applies to beta). `
+    /// The reasons against all servers, each given once. The API finds these sentences by their first word, `Server` or `Servers`.
     private static func reasons(of decision: PlacementDecision) -> String {
         var groups: [(message: String, servers: [String])] = []
         for verdict in decision.verdicts {
@@ -129,11 +129,11 @@ extension PoolState {
             }
         }
         let sentences = groups.map { group -> String in
-            let first = group.servers.prefix(1).joined()
-            let others = group.servers.dropFirst()
-            guard !others.isEmpty else { return "Server \(first) \(group.message). " }
-            let rest = others.count > 7 ? " and \(others.count - 7) more" : ""
-            return "Server \(first) \(group.message) (the same applies to \(others.prefix(7).joined(separator: ", "))\(rest)). "
+            let reason = "Server \(group.servers[0]) \(group.message). "
+            let others = Array(group.servers.dropFirst())
+            guard !others.isEmpty else { return reason }
+            let names = Self.enumeration(others.count > 7 ? Array(others.prefix(7)) + ["\(others.count - 7) more"] : others)
+            return reason + (others.count == 1 ? "Server \(names) has" : "Servers \(names) have") + " the same problem. "
         }
         return sentences.joined()
     }

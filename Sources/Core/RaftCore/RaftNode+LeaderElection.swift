@@ -271,12 +271,12 @@ extension RaftNode {
 
     /// Stops leading, but stays in the term. Its heartbeats would keep the followers from electing another leader (hazard L3).
     mutating func stepDown(because cause: String) {
-        effects.append(.notice("Server \(id) steps down as leader of term \(term): \(cause)."))
+        effects.append(.notice("This server is no longer the master, because \(cause)."))
         follow(nil, in: term)
     }
 
     mutating func leaderTimePassed() {
-        guard hearsMajority else { return stepDown(because: "a majority of the voters does not answer") }
+        guard hearsMajority else { return stepDown(because: "it cannot reach a majority of the voting servers") }
         if let transfer = leading.transfer, now >= transfer.deadline { endTransfer(transfer) }
         if role == .leader, isDiskBehind(by: settings.diskStall) { storageStalled() }
         if role == .leader, let due = leading.commitNotice { sendCommitNotice(ifDue: due) }
@@ -338,7 +338,7 @@ extension RaftNode {
     mutating func transferLeadership(to wanted: ServerID?) {
         guard role == .leader else { return }
         guard let target = wanted ?? bestSuccessor, target != id, configuration.voters.contains(target) else {
-            return effects.append(.notice("Server \(id) stays leader, because no other reachable voting server can take over."))
+            return effects.append(.notice("This server tried to hand over the master role, but no other voting server can take it."))
         }
         if let current = leading.transfer, wanted == nil || current.target == target { return }
         beginTransfer(to: target, stepsDown: leading.transfer?.stepsDown ?? false)
@@ -373,7 +373,7 @@ extension RaftNode {
     mutating func endTransfer(_ transfer: LeadershipTransfer) {
         leading.transfer = nil
         if transfer.stepsDown { return stepDown(because: "its disk hangs") }
-        effects.append(.notice("Server \(transfer.target) did not take over as leader. Server \(id) stays leader."))
+        effects.append(.notice("This server tried to hand over the master role, but server number \(transfer.target) did not take it."))
     }
 
     mutating func receiveTimeoutNow(from sender: ServerID) {
@@ -387,7 +387,7 @@ extension RaftNode {
         guard role == .leader, let write = storage.oldestSequence, leading.noticedStall != write else { return }
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
-            return effects.append(.notice("The disk of server \(id) hangs, and no other server can take over. Check this disk."))
+            return effects.append(.notice("The disk of this server hangs, and no other server can become the master. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

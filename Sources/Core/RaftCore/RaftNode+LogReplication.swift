@@ -62,7 +62,7 @@ extension RaftNode {
         guard let position = hearPeer(sender) else { return }
         guard matchIndex <= log.lastIndex else {
             return effects.append(
-                .notice("Server \(sender) acknowledged log entry \(matchIndex), which does not exist. The message was ignored."))
+                .notice("Server number \(sender) acknowledged log entry \(matchIndex), which does not exist. The message was ignored."))
         }
         let isNew = matchIndex > leading.peers[position].matchIndex
         if isNew {
@@ -102,7 +102,7 @@ extension RaftNode {
     mutating func receiveHeartbeatAnswer(round: UInt64, lastIndex: LogIndex, from sender: ServerID) {
         guard let position = hearPeer(sender) else { return }
         guard round <= leading.round else {
-            return effects.append(.notice("Server \(sender) answered heartbeat \(round), which was never sent. The answer was ignored."))
+            return effects.append(.notice("Server number \(sender) answered a heartbeat that was never sent. The answer was ignored."))
         }
         if leading.peers[position].hasLostEntries(lastIndex: lastIndex, round: round) { return reportLostEntries(to: position) }
         if round > leading.peers[position].confirmedRound {
@@ -175,7 +175,7 @@ extension RaftNode {
     ) {
         guard hearLeader(sender) else { return }
         guard !contradictsCommitted(previousIndex, previousTerm, entries) else {
-            return effects.append(.notice("Server \(sender) sent log entries that contradict committed ones. The message was ignored."))
+            return effects.append(.notice("Server number \(sender) sent log entries that contradict confirmed ones. They were ignored."))
         }
         // Every later leader has the entries that are committed here (leader completeness, Raft §5.4.3).
         guard previousIndex <= commitIndex || log.term(at: previousIndex) == previousTerm else {
@@ -330,7 +330,8 @@ extension RaftNode {
     /// follower has ended.
     mutating func reportLostEntries(to position: Int) {
         let peer = leading.peers[position]
-        effects.append(.notice("Server \(peer.server) has lost log entries that it had already confirmed, up to entry \(peer.matchIndex)."))
+        effects.append(
+            .notice("Server number \(peer.server) has lost log entries that it had already confirmed, up to entry \(peer.matchIndex)."))
         emit(.entriesLost(matchIndex: peer.matchIndex), to: peer.server)
     }
 

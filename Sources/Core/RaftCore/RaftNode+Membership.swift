@@ -62,6 +62,6 @@ extension RaftNode {
         {
             emit(.timeoutNow, to: target)
         }
-        stepDown(because: "this server is no longer a voter")
+        stepDown(because: "it is no longer a voting server")
     }
 }

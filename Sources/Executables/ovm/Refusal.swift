@@ -10,7 +10,7 @@ import ServerEnvironment
 import SimulatedHost
 import XenAdapter
 
-/// Reports an error to the operator: one line on standard error, and an exit status.
+/// Reports an error to the operator: a message on standard error, and an exit status.
 enum Refusal {
     /// Prints `ovm: CAUSE. CURE.` and returns the exit status: 1, or for a join 3 (no master reachable) or 4 (outcome unknown).
     static func exit(with error: any Error) -> ExitCode {

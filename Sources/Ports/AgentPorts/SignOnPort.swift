@@ -113,6 +113,8 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     case notConfigured(cause: String)
     /// The provider does not answer, or its answer makes no sense.
     case unavailable(cause: String)
+    /// The provider lacks something that the login needs, so another attempt would fail too.
+    case unsuitable(cause: String)
     /// The provider refused the login, or its proof is not valid.
     case refused(cause: String)
     /// Too many logins wait for the provider.
@@ -121,7 +123,7 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     package var cause: String {
         switch self {
         case .absent: "Single sign-on is not set up on this server."
-        case .notConfigured(let cause), .unavailable(let cause), .refused(let cause): cause
+        case .notConfigured(let cause), .unavailable(let cause), .unsuitable(let cause), .refused(let cause): cause
         case .tooMany: "Too many single sign-on logins are in progress."
         }
     }
@@ -131,6 +133,7 @@ package enum SignOnFailure: Error, Hashable, Sendable {
         switch self {
         case .absent, .notConfigured: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
         case .unavailable: "Try again later, or log in with a password: `ovm login`."
+        case .unsuitable: "Log in with a password (`ovm login`), or ask an administrator to check the identity provider's settings."
         case .refused: "Log in again."
         case .tooMany: "Try again in a few seconds."
         }

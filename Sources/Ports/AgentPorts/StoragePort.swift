@@ -88,8 +88,8 @@ package enum StorageError: Error, Hashable, Sendable {
         case .refusedBefore(let path, let mark):
             """
             The disk refused an earlier write to the pool database \(path), so recent changes may be missing. Check the disk, and reboot \
-            this server. If the disk is healthy, delete the file \(mark), then start the agent. If the disk is faulty, replace it. Then \
-            remove this server from the pool, and join the server again.
+            this server. If the disk is healthy, delete the file \(mark), then start the agent. \
+            If the disk is faulty, replace it, remove this server from the pool, and join the server again.
             """
         case .schemaTooNew(let found, let supported):
             """
@@ -109,7 +109,7 @@ package enum StorageError: Error, Hashable, Sendable {
         case .inUse(let path):
             "The pool database \(path) is in use by another process. Stop the agent that runs on this data directory first."
         case .cannotOpen(let path, let reason):
-            "The pool database \(path) cannot be opened. \(reason) Start the agent again after you have fixed this."
+            "The pool database \(path) cannot be opened. \(reason) Try again after you have fixed this."
         }
     }
 }

@@ -2,7 +2,7 @@ package import APIDocuments
 
 /// An error of a request to the query port.
 package enum ClientError: Error, Hashable, Sendable {
-    /// No server answered, or none of them knows a Server Pool Master. Nothing was changed.
+    /// No server answered, or none of them knows a Server Pool Master. Nothing was changed. `cause` has one line for each server.
     case unreachable(cause: String)
     /// The request was sent, but it is unknown whether it was carried out.
     case outcomeUnknown(cause: String)
@@ -17,11 +17,14 @@ package enum ClientError: Error, Hashable, Sendable {
     /// The request cannot be sent, for example because a file of this computer cannot be read.
     case badRequest(cause: String)
 
-    /// One or more sentences for the cause, one for the remedy.
+    private static let noMaster = "No Server Pool Master can be reached."
+    private static let cureOfNoMaster = "Check that a majority of the pool's agents are running, then try again."
+
+    /// One line, with one or more sentences for the cause and one for the remedy.
     package var message: String {
         switch self {
         case .unreachable(let cause):
-            "No Server Pool Master can be reached. \(cause) Check that a majority of the pool's agents are running, then try again."
+            "\(Self.noMaster) \(cause.split(separator: "\n").joined(separator: " ")) \(Self.cureOfNoMaster)"
         case .outcomeUnknown(let cause):
             "The outcome of the request is unknown. \(cause) Check whether the change was made. If not, repeat the command."
         case .problem(let problem):
@@ -33,6 +36,12 @@ package enum ClientError: Error, Hashable, Sendable {
         case .taskFailed(let cause), .badRequest(let cause):
             cause
         }
+    }
+
+    /// The message for places that can show several lines. Each server that was tried has its own line.
+    package var lines: [String] {
+        guard case .unreachable(let cause) = self else { return [message] }
+        return ["\(Self.noMaster) \(Self.cureOfNoMaster)"] + cause.split(separator: "\n").map { "  \($0)" }
     }
 
     /// The exit status of a command: 1 refused, 3 no master reachable, 4 outcome unknown.

@@ -261,9 +261,9 @@ package actor AgentLoop {
         finish(
             .halted(
                 """
-                The pool was recovered without this server (`ovm pool recover`). First switch this server off, so that its virtual \
-                machines cannot run twice. Next, on server \(name), run `ovm server declare-dead \(ownName)` and `ovm server remove \
-                \(ownName)`. Then boot this server, and join it to the pool again with an empty data directory.
+                The pool was recovered without this server (\(ownName)) when an operator ran `ovm pool recover`. First switch \(ownName) \
+                off, so that its virtual machines cannot run twice. Next, on server \(name), run `ovm server declare-dead \(ownName)` and \
+                `ovm server remove \(ownName)`. Then boot \(ownName), and join it to the pool again with an empty data directory.
                 """))
     }
 

@@ -109,7 +109,7 @@ package actor IdentityProvider: SignOnPort {
 
     /// A wrong token is no mistake of the person, so an administrator should know about it.
     private func refusal(_ error: TokenRefusal) -> SignOnFailure {
-        log.warning("an ID token was refused: \(error.cause)")
+        log.warning("A single sign-on login was refused. \(error.cause)")
         return .refused(cause: error.cause)
     }
 
@@ -147,7 +147,7 @@ package actor IdentityProvider: SignOnPort {
         switch failure {
         // Strangers could fill the log with these.
         case .absent, .refused, .tooMany: break
-        case .notConfigured, .unavailable: log.warning("the identity provider cannot be used: \(failure.cause)")
+        case .notConfigured, .unavailable, .unsuitable: log.warning("Single sign-on failed. \(failure.cause)")
         }
     }
 

@@ -98,9 +98,9 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         case .otherIssuer: "The ID token's issuer does not match the one in sso.json."
         case .otherAudience: "The ID token was not issued for the `clientID` in sso.json."
         case .noSubject: "The subject in the ID token is empty, or longer than 255 bytes."
-        case .expired: "The ID token has expired. If this repeats, compare the clocks of this server and of the identity provider."
+        case .expired: "The ID token has expired, or the clocks of this server and the identity provider differ."
         case .notYetValid:
-            "The ID token is not valid yet. If this repeats, compare the clocks of this server and of the identity provider."
+            "The ID token is not valid yet. The clocks of this server and the identity provider probably differ."
         case .otherNonce: "The ID token belongs to another login."
         }
     }

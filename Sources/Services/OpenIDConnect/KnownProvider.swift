@@ -25,7 +25,7 @@ struct KnownProvider: Sendable {
         }
         let document = try await get(ProviderDocument.self, place, client)
         guard let addresses = ProviderAddresses(document, issuer: issuer) else {
-            throw .unavailable(
+            throw .unsuitable(
                 cause: "The identity provider reports a different `issuer` than sso.json, or one of its addresses does not use HTTPS.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable
@@ -53,7 +53,7 @@ struct KnownProvider: Sendable {
 
     func beginDeviceLogin() async throws(SignOnFailure) -> DeviceLogin {
         guard let address = addresses.device else {
-            throw .unavailable(cause: "The identity provider does not support logins from the command line.")
+            throw .unsuitable(cause: "The identity provider does not support logins from the command line.")
         }
         let begun = try await post(DeviceDocument.self, address, ["scope": settings.scope])
         // The command line shows these texts, and a browser opens the addresses.

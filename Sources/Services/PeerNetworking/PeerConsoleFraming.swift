@@ -92,7 +92,10 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard question != nil else { return context.fireErrorCaught(error) }
-        end(.lost(cause: PeerNetwork.explain("The connection to the server that runs the virtual machine failed", error)), context)
+        let failure = "The connection to the server that runs the virtual machine failed"
+        // `explain` would add advice that a lost console already has.
+        if case TLSError.truncated = error { return fail(failure, context) }
+        end(.lost(cause: PeerNetwork.explain(failure, error)), context)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {

@@ -54,7 +54,7 @@ extension PeerNetwork {
         guard !isClosing, outgoing[route] != nil, let peer = peers[route.server] else { return }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             outgoing[route]?.state = .idle
-            return logOnce(route, "its address \(peer.address) is not HOST:PORT")
+            return logOnce(route, "its address \"\(peer.address)\" does not have the form HOST:PORT")
         }
         let attempt = nextNumber()
         outgoing[route]?.state = .connecting(attempt: attempt)
@@ -127,7 +127,10 @@ extension PeerNetwork {
     private func logOnce(_ route: PeerRoute, _ cause: String) {
         guard outgoing[route]?.lastCause != cause else { return }
         outgoing[route]?.lastCause = cause
-        let name = peers[route.server].map { "\($0.name)" } ?? "\(route.server)"
+        let name = nameInLog(route.server)
         log.info("There is no connection to server \(name). \(Self.sentence(cause))", metadata: ["channel": "\(route.channel)"])
     }
+
+    /// The words after "server": the name of a peer, or else its number.
+    func nameInLog(_ server: ServerID) -> String { peers[server].map { "\($0.name)" } ?? "number \(server)" }
 }

@@ -65,7 +65,7 @@ extension PeerNetwork {
         guard pool == configuration.pool.description else { return end(id, .anotherPool) }
         let server = ServerID(number)
         if let route = connection.route, route.server != server {
-            return end(id, .anotherServer(expected: route.server, found: server))
+            return end(id, .anotherServer(name: nameInLog(server)))
         }
         guard peers[server] != nil else { return end(id, .notAMember(server)) }
         connections[id]?.server = server
@@ -116,7 +116,7 @@ extension PeerNetwork {
     private func refuse(_ hello: PeerHello, on id: PeerConnectionID, _ connection: PeerConnection, _ server: ServerID) {
         if connection.route == nil { introduce(id, on: hello.channel) }
         let isLater = hello.generation.isLater(than: configuration.generation)
-        end(id, .anotherGeneration(isLater: isLater))
+        end(id, .anotherGeneration(isLater: isLater, name: nameInLog(server)))
         if isLater { receiver?.superseded(by: server) }
     }
 

@@ -7,10 +7,10 @@ enum PeerRefusal: Error, Hashable, Sendable {
     case notIntroducedInTime
     case withoutIdentity
     case notAMember(ServerID)
-    case anotherServer(expected: ServerID, found: ServerID)
+    case anotherServer(name: String)
     case anotherPool
     /// An operator has started the pool again on one server, without this server (`isLater`) or without the other one.
-    case anotherGeneration(isLater: Bool)
+    case anotherGeneration(isLater: Bool, name: String)
     case replaced
     case frameTooLong(Int, limit: Int)
     case unreadableFrame(String)
@@ -24,12 +24,13 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .tooManyStrangers: "too many handshakes were unfinished, so the oldest connection was closed"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
-        case .notAMember(let server): "server \(server) is not a current member of the pool"
-        case .anotherServer(let expected, let found): "server \(found) answered, but server \(expected) was expected"
-        case .anotherPool: "the other server belongs to another pool"
-        case .anotherGeneration(true): "the pool was recovered without this server (`ovm pool recover`)"
-        case .anotherGeneration(false):
-            "`ovm pool recover` has locked the other server out. Join that server again with an empty data directory"
+        case .notAMember(let server): "server number \(server) is not a current member of the pool"
+        case .anotherServer(let name): "its address leads to server \(name) instead"
+        case .anotherPool: "the other side belongs to another pool"
+        case .anotherGeneration(true, let name):
+            "server \(name) no longer accepts this agent, because an operator has run `ovm pool recover`"
+        case .anotherGeneration(false, let name):
+            "server \(name) is locked out, because an operator has run `ovm pool recover`. Join \(name) again with an empty data directory"
         case .replaced: "a newer connection replaced this one"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"

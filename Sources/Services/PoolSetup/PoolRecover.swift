@@ -118,7 +118,7 @@ extension PoolRecover {
         let time = QuantityText.time(APITime(milliseconds: recovery.lastChange.milliseconds))
         return """
             Pool "\(poolName)" will start again on server \(recovery.server.name) alone, without \(others).
-            The log of server \(recovery.server.name) ends with term \(recovery.lastTerm), index \(recovery.lastIndex), \(time).
+            The log of server \(recovery.server.name) ends with term \(recovery.lastTerm) and index \(recovery.lastIndex) (\(time)).
             Changes that only the other servers had will be lost.
             If several servers still work, run this command on each of them first, without confirming. Then confirm only on the server \
             with the highest term. If the terms are equal, choose the server with the highest index.

@@ -27,7 +27,7 @@ package enum SetupError: Error, Hashable, Sendable {
         case .cannotListen(let address, let obstacle):
             "This server cannot listen on \(address), because \(obstacle.cause). \(obstacle.cure), or choose another address."
         case .refused(let words): words
-        case .pool(let error): error.message
+        case .pool(let error): error.lines.joined(separator: "\n")
         }
     }
 

@@ -50,7 +50,7 @@ struct MachineDescriptor: Hashable {
         var found: [Disk] = []
         for name in names where !found.contains(where: { $0.name == name }) {
             guard let disk = disks.first(where: { $0.attributes["diskId"] == name }) else {
-                throw mistake("has no description of the disk \(PlainText.shown(name))")
+                throw mistake("does not describe the disk \(PlainText.shown(name))")
             }
             guard disk.attributes["parentRef"] == nil else {
                 throw Mistake(
@@ -60,7 +60,7 @@ struct MachineDescriptor: Hashable {
             var file: String?
             if let reference = disk.attributes["fileRef"] {
                 guard let entry = files.first(where: { $0.attributes["id"] == reference }) else {
-                    throw mistake("has no file for the disk \(PlainText.shown(name))")
+                    throw mistake("does not name the file of the disk \(PlainText.shown(name))")
                 }
                 file = try Self.path(of: entry)
             }

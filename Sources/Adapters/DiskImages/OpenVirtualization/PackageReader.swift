@@ -53,7 +53,8 @@ enum PackageReader {
         guard let path = disk.file else {
             // An empty disk has no file.
             guard let bytes = disk.bytes else {
-                throw package.refusal("has no size for the empty disk \(PlainText.shown(disk.name))", "Export the machine again.")
+                throw package.refusal(
+                    "does not state the size of the empty disk \(PlainText.shown(disk.name))", "Export the machine again.")
             }
             try ImageHeader.check(size: bytes, of: package)
             return PackageMember(name: PlainText.shown(disk.name), format: .raw, length: 0, size: Mebibytes(roundingUp: bytes))

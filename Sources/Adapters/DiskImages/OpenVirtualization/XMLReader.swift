@@ -41,6 +41,8 @@ struct XMLReader {
                 let text = try text(before: "]]>")
                 guard !open.isEmpty else { throw mistake("has text outside of its elements") }
                 open[open.count - 1].add(String(decoding: text, as: UTF8.self))
+            } else if skip("<!DOCTYPE") {
+                throw mistake("has a DOCTYPE declaration, which is not supported")
             } else if skip("</") {
                 let name = try readName()
                 skipBlanks()
@@ -100,7 +102,7 @@ struct XMLReader {
     private mutating func readName() throws(Mistake) -> String {
         let start = index
         while index < bytes.count, !" \t\r\n/>=<\"'!?&".utf8.contains(bytes[index]) { index += 1 }
-        guard index > start, index - start <= 256 else { throw mistake("has a part that is not supported, such as a document type") }
+        guard index > start, index - start <= 256 else { throw mistake("has a tag or an attribute with an invalid name") }
         let name = bytes[start..<index]
         let local = name.lastIndex(of: UInt8(ascii: ":")).map { name[($0 + 1)...] } ?? name
         return String(decoding: local, as: UTF8.self)

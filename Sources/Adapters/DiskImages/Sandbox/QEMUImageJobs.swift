@@ -80,10 +80,13 @@ struct ImageDescription: Decodable {
         do { description = try JSONDecoder().decode(ImageDescription.self, from: Data(output)) } catch {
             throw image.refusal("cannot be understood by qemu-img", "Check the file on your computer, then upload it again.")
         }
-        let isWhole = description.backingFile == nil && description.details?.data?.dataFile == nil && description.isEncrypted != true
+        guard description.isEncrypted != true else {
+            throw image.refusal("is encrypted", "Decrypt it on your computer with `qemu-img convert`, then upload the result.")
+        }
+        let isWhole = description.backingFile == nil && description.details?.data?.dataFile == nil
         guard description.format == format.rawValue, isWhole else {
             throw image.refusal(
-                "needs other files, or a password",
+                "needs other files",
                 "Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer that has all files of the disk, then upload new.qcow2.")
         }
         try ImageHeader.check(size: description.virtualSize, of: image)

@@ -15,7 +15,11 @@ struct ScratchFolder: Sendable {
 
     func read() throws(StorageStop) -> [UInt8] {
         guard let bytes = try OpenFolder.open(folder.path)?.read(Self.name, limit: Self.limit) else {
-            throw .other("The ISO file for the first boot is missing or too large (\(folder.path)). Use fewer SSH keys, then try again.")
+            throw .other(
+                """
+                The server cannot read the ISO file that it made for the machine's first boot. \
+                Check the server's temporary folder, then try again.
+                """)
         }
         return bytes
     }

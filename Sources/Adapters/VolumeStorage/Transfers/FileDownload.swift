@@ -23,7 +23,10 @@ struct FileDownload {
         var url = url
         for _ in 0...Self.mostRedirects {
             guard let host = DownloadAddress.host(in: url) else {
-                throw .other("A download needs an address that begins with http:// or https://. Check the address, then try again.")
+                throw .other(
+                    url == self.url
+                        ? "The download address is not valid. It must begin with http:// or https://, and have only ASCII and no spaces."
+                        : "The web server redirects to an unsupported address. Download the file to your computer, then upload it.")
             }
             let addresses = try DownloadAddress.addresses(of: host, allowingLocal: settings.allowsLocalDownloads)
             switch try fetch(url, from: addresses.prefix(Self.mostAddresses), into: draft) {

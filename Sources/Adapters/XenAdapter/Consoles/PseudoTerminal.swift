@@ -33,7 +33,8 @@ package enum PseudoTerminal {
                 }
         } catch {
             close(descriptor)
-            throw .lost(cause: "The domain's console \(path) cannot be read: \(error).")
+            let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)"
+            throw .lost(cause: "The domain's console \(path) cannot be read: \(reason).")
         }
     }
 }

@@ -60,7 +60,7 @@ struct ConfigurationKeys {
         case .list: number = nil
         }
         guard let number, range.contains(number) else {
-            warnShape(key, "a number from \(range.lowerBound) to \(range.upperBound)")
+            warnShape(key, range == 0...1 ? "0 or 1" : "a number from \(range.lowerBound) to \(range.upperBound)")
             return nil
         }
         return number

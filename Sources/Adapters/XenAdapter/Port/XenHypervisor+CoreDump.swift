@@ -45,8 +45,8 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
-            throw XenFailure(
-                what, reason: info.dying ? "The domain was destroyed before the dump was complete." : "The guest had not stopped yet.")
+            let tooEarly = "A core dump is possible only after the guest has stopped."
+            throw XenFailure(what, reason: info.dying ? "The domain was destroyed before the dump was complete." : tooEarly)
         }
         return info.current_memkb * 1_024
     }

@@ -96,8 +96,8 @@ package final class XenHypervisor: HypervisorPort {
             if isNews {
                 log.warning(
                     """
-                    Some of the storage roots \(paths.joined(separator: ", ")) do not answer. The agent reports their last known free \
-                    space.
+                    The agent cannot read the free space of its storage roots (\(paths.joined(separator: ", "))), because at least one \
+                    of them does not respond. The agent reports the last known values.
                     """)
             }
             return former
@@ -192,7 +192,7 @@ extension CallEnd {
         switch self {
         case .refused: "The agent cannot \(what), because earlier calls to Xen are stuck."
         case .timedOut: "Xen took too long to \(what)."
-        case .cancelled: "The agent stopped waiting for Xen to \(what)."
+        case .cancelled: "The request to \(what) was cancelled before Xen answered."
         }
     }
 }
@@ -213,7 +213,7 @@ extension DomainOperation {
             "resize the virtual machine to \(memory) and \(virtualCPUs) virtual CPUs"
         case .changeDevice(_, let change, _): change.xenWords
         case .destroy: "destroy the domain"
-        case .dumpCore: "write the dump"
+        case .dumpCore: "write the core dump"
         case .suspend: "suspend the virtual machine"
         case .unsuspend: "resume the virtual machine"
         case .removeImage(let image): "delete the memory image \(image.name)"

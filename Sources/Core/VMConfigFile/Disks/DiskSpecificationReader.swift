@@ -42,11 +42,12 @@ struct DiskSpecificationReader {
     mutating func read(_ entries: [ConfigurationEntry]) throws(DomainConfigurationError) {
         for entry in entries {
             let value = String(SettingValue(entry.value).flatText[...].trimmed)
-            guard Self.isName(entry.key[...]), entry.key == "target" || entry.key == "uname" || !value.utf8.contains(UInt8(ascii: ","))
-            else {
-                throw refusal(
-                    cause: "The disk parameter \(DisplayText.quoted(entry.key)) cannot be set to \(DisplayText.quoted(value)).",
-                    cure: "Use one word as the parameter's name, and no commas in its value.")
+            let subject = "The disk parameter \(DisplayText.quoted(entry.key))"
+            guard Self.isName(entry.key[...]) else {
+                throw refusal(cause: "\(subject) has an invalid name.", cure: "Use one word that begins with a letter.")
+            }
+            guard entry.key == "target" || entry.key == "uname" || !value.utf8.contains(UInt8(ascii: ",")) else {
+                throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", cure: "Write one value, without commas.")
             }
             if entry.key == "target" || entry.key == "uname" {
                 try setTarget(entry.key == "uname" ? readPrefixes(value[...]) : value[...])
@@ -81,7 +82,7 @@ struct DiskSpecificationReader {
 
     private mutating func readNamed(_ key: String, _ value: Substring) throws(DomainConfigurationError) {
         if value.isEmpty && Self.emptyMeansDefault.contains(key) {
-            note("The disk parameter `\(key)` is empty. It is removed, and the default is used.")
+            note("The disk parameter `\(key)` is empty, so the default is used.")
         }
         switch key {
         // After a prefix, a named target ends with its parameter.

@@ -163,7 +163,7 @@ extension DomainSettings {
         }
         if let given = added.deviceID, interfaces.contains(where: { $0.deviceID == given }) {
             throw DeviceEditRefusal(
-                kind: .taken, cause: "An interface with devid \(given) already exists.", cure: "Choose another devid, or omit the devid.")
+                kind: .taken, cause: "An interface with `devid` \(given) already exists.", cure: "Choose another `devid`, or omit it.")
         }
         let next = interfaces.compactMap(\.deviceID).max().map { $0 + 1 } ?? 0
         interfaces.append(added)

@@ -48,7 +48,9 @@ package struct InterfaceRate: Hashable, Sendable {
             note = "The rate \(DisplayText.quoted(text)) lacks \"/s\", which xl requires. It is read as a rate per second."
         }
         guard let (bytes, isRounded) = bytes(amount, hasSuffix: halves[0].hasSuffix("/s")) else { return .malformed }
-        if isRounded { note = "The rate \(DisplayText.quoted(text)) is not a whole number of bytes. It is rounded down, as in xl." }
+        if isRounded {
+            note = "The rate \(DisplayText.quoted(text)) is in bits. It is rounded down to whole bytes (\(bytes)B/s), as in xl."
+        }
         guard halves.count == 2 else { return .rate(InterfaceRate(bytesPerSecond: bytes), note: note) }
         guard let (interval, hasUnit) = microseconds(halves[1]) else { return .malformed }
         if !hasUnit {

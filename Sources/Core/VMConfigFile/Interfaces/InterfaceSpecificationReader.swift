@@ -30,10 +30,12 @@ struct InterfaceSpecificationReader {
     mutating func read(_ entries: [ConfigurationEntry]) throws(DomainConfigurationError) {
         for entry in entries {
             let value = String(SettingValue(entry.value).flatText[...].trimmed)
-            guard DiskSpecificationReader.isName(entry.key[...]), !value.utf8.contains(UInt8(ascii: ",")) else {
-                throw refusal(
-                    cause: "The interface parameter \(DisplayText.quoted(entry.key)) cannot be set to \(DisplayText.quoted(value)).",
-                    cure: "Use one word as the parameter's name, and no commas in its value.")
+            let subject = "The interface parameter \(DisplayText.quoted(entry.key))"
+            guard DiskSpecificationReader.isName(entry.key[...]) else {
+                throw refusal(cause: "\(subject) has an invalid name.", cure: "Use one word that begins with a letter.")
+            }
+            guard !value.utf8.contains(UInt8(ascii: ",")) else {
+                throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", cure: "Write one value, without commas.")
             }
             try readNamed(entry.key, value)
         }
@@ -53,7 +55,7 @@ struct InterfaceSpecificationReader {
     private mutating func readNamed(_ key: String, _ value: String) throws(DomainConfigurationError) {
         noteSecond(key)
         if value.isEmpty && Self.knownKeys.contains(key) {
-            note("The interface parameter `\(key)` is empty. It is removed, and the default is used.")
+            note("The interface parameter `\(key)` is empty, so the default is used.")
             return
         }
         switch key {

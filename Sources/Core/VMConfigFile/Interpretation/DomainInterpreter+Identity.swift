@@ -62,7 +62,7 @@ extension DomainInterpreter {
         }
         if let builder, built != domainType {
             warnings.add(
-                "The builder \(builder.value) contradicts the type \(domainType.rawValue). Only the type is kept.", at: builder.position)
+                "The key `builder` is ignored, because it contradicts type = \"\(domainType.rawValue)\".", at: builder.position)
         }
         return domainType
     }
@@ -70,7 +70,7 @@ extension DomainInterpreter {
     /// Drops the key if it is empty. A domain always has a type, so an empty one cannot be kept beside it.
     private mutating func dropIfEmpty(_ key: String) {
         guard let position = emptyText(key) else { return }
-        warnings.add("The key `\(key)` is empty, so it is removed.", at: position)
+        warnings.add("The key `\(key)` is ignored, because it is empty.", at: position)
         drop(key)
     }
 

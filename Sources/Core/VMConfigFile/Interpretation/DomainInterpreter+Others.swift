@@ -6,14 +6,16 @@ extension DomainInterpreter {
             let known = KnownKey.named(entry.key)
             warnAboutOrigin(of: entry, known)
             if case .nothing = entry.value.content {
-                warnings.add("The key `\(entry.key)` is None, so it is removed.", at: entry.position)
+                warnings.add("The key `\(entry.key)` is ignored, because its value is None.", at: entry.position)
                 continue
             }
             if Self.hasNothing(entry.value) {
-                warnings.add("The value None in `\(entry.key)` becomes an empty string.", at: entry.value.position)
+                warnings.add("The value None in `\(entry.key)` is read as an empty string.", at: entry.value.position)
             }
             if Self.hasDictionary(entry.value) {
-                warnings.add("The Python dictionary in `\(entry.key)` becomes the text \"key=value,..\".", at: entry.value.position)
+                warnings.add(
+                    "The key `\(entry.key)` contains a Python dictionary. ovm accepts it, but xl needs a string of key=value pairs.",
+                    at: entry.value.position)
             }
             settings.append(ConfigurationSetting(key: entry.key, value: shaped(entry, known?.shape ?? .any)))
         }
@@ -27,12 +29,12 @@ extension DomainInterpreter {
         // Old files name the usual device model. xl uses the present one, so nothing is lost.
         case .ignored where SettingValue(entry.value).flatText.hasSuffix("/qemu-dm"): break
         case .xm:
-            warnings.add("The key `\(key)` is only for xm. It is kept, but xl ignores it.", at: entry.position, unusedKey: entry.key)
+            warnings.add("The key `\(key)` is only for xm, so xl ignores it.", at: entry.position, unusedKey: entry.key)
         case .ignored:
             warnings.add(
                 "The key `\(key)` is ignored, as in xl. Use `device_model_override` for another device model.", at: entry.position,
                 unusedKey: entry.key)
-        case nil: warnings.add("The key `\(key)` is unknown, but kept. Check the spelling.", at: entry.position, unusedKey: entry.key)
+        case nil: warnings.add("The key `\(key)` is unknown. Check the spelling.", at: entry.position, unusedKey: entry.key)
         }
     }
 
@@ -48,7 +50,7 @@ extension DomainInterpreter {
         case .flag: return numeric(entry, 0...1) ?? value
         case .list:
             if case .list = value { return value }
-            warnShape(entry, "a list")
+            warnShape(entry, "a list", advice: "Put the value in square brackets.")
             return .list([value])
         case .textOrList:
             if case .list = value { return value }
@@ -71,9 +73,9 @@ extension DomainInterpreter {
         return number < 0 ? .text(String(number)) : .number(number)
     }
 
-    private mutating func warnShape(_ entry: EffectiveAssignments.Entry, _ expected: String) {
+    private mutating func warnShape(_ entry: EffectiveAssignments.Entry, _ expected: String, advice: String = "Correct the value.") {
         warnings.add(
-            "The key `\(entry.key)` should be \(expected), not \(Self.shown(entry.value)). The value is kept.", at: entry.value.position,
+            "The key `\(entry.key)` should be \(expected), not \(Self.shown(entry.value)). \(advice)", at: entry.value.position,
             unusedKey: entry.key)
     }
 

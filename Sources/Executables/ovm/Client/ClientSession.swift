@@ -75,7 +75,7 @@ enum ClientSession {
         switch error {
         case let error as ClientError:
             guard case .problem(let problem) = error, let lines = ExplanationText.refusals(in: problem) else {
-                Console.complain(error.message)
+                Console.complain(error.lines.joined(separator: "\n"))
                 return ExitCode(error.exitCode)
             }
             Console.complain(TextTable.printable(lines.sentence))

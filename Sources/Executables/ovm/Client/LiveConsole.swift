@@ -32,7 +32,7 @@ actor LiveConsole {
                 try await watch.run {
                     try await self.look(client, body)
                 } trouble: { error in
-                    try await self.note(error.message)
+                    try await self.note(error.lines)
                 }
             }
             // The first task that ends decides. Ctrl-C ends the watch without an error.
@@ -74,8 +74,9 @@ actor LiveConsole {
     private var needsSeparator: Bool { !shown.isEmpty && ![.json, .yaml].contains(console.answers.form) }
 
     /// Prints the reason why there is no newer output, below the last output.
-    private func note(_ sentence: String) throws {
-        guard isTerminal else { return Console.complain(sentence) }
-        try Console.write(screen.frame(shown + "\n" + TextTable.printable(sentence) + "\n", on: TerminalSize.ofOutput))
+    private func note(_ lines: [String]) throws {
+        let text = lines.map { TextTable.printable($0) }.joined(separator: "\n")
+        guard isTerminal else { return Console.complain(text) }
+        try Console.write(screen.frame(shown + "\n" + text + "\n", on: TerminalSize.ofOutput))
     }
 }

@@ -41,7 +41,7 @@ struct Attempts {
         switch problem.kind {
         case .noMaster:
             masterless.append(address)
-            causes.append("Server \(address) reports: \(Self.cause(of: problem, after: "The request cannot be handled at the moment. "))")
+            record(Self.cause(of: problem, after: "The request cannot be handled at the moment. "), at: address)
             pause = Self.retryAfter(response.headers)
             return nil
         case .outcomeUnknown:
@@ -49,7 +49,7 @@ struct Attempts {
             let cause = problem.detail.hasPrefix(opening) ? Self.cause(of: problem, after: opening) : problem.detail
             if !isRepeatable { throw .outcomeUnknown(cause: cause) }
             doubt = cause
-            causes.append("Server \(address) reports: \(cause)")
+            record(cause, at: address)
             pause = Self.retryAfter(response.headers)
             return nil
         case .tooMany where problem.refusal == nil && Self.retryAfter(response.headers) <= .seconds(1):
@@ -65,11 +65,11 @@ struct Attempts {
     mutating func note(_ failure: AttemptFailure, at address: NetworkAddress) throws(ClientError) {
         switch failure {
         case .notSent(let cause):
-            causes.append(SentenceText.of("The connection to \(address) failed", cause: cause))
+            record(cause, at: address)
         case .lost(let cause):
             let told = SentenceText.of("The request to \(address) was interrupted", cause: cause)
             if !isRepeatable { throw .outcomeUnknown(cause: told) }
-            causes.append(told)
+            record(cause, at: address)
             doubt = told
         case .tooLarge(let limit):
             let cause = "The answer of \(address) is longer than \(limit) bytes."
@@ -98,7 +98,12 @@ struct Attempts {
     private var verdict: ClientError {
         if let doubt, !isReading { return .outcomeUnknown(cause: doubt) }
         if let limit { return .problem(limit) }
-        return .unreachable(cause: causes.isEmpty ? "The list of servers in the pool file is empty." : causes.joined(separator: " "))
+        return .unreachable(cause: causes.isEmpty ? "The list of servers in the pool file is empty." : causes.joined(separator: "\n"))
+    }
+
+    /// Adds the line of one server. A line break in the server's own text is escaped.
+    private mutating func record(_ cause: String, at address: NetworkAddress) {
+        causes.append(TextTable.printable("\(address): \(SentenceText.of(cause))"))
     }
 
     /// Drops the server's opening words and its advice, because the client's message has its own.

@@ -63,7 +63,7 @@ package struct DisplayForwarder: Sendable {
             if let failure = await ConsoleRelay.run(viewer, display) { onTrouble(failure.message) }
         } catch {
             viewer.close(nil)
-            onTrouble(error.message)
+            if error != .cancelled { onTrouble(error.message) }
         }
     }
 }

@@ -6,8 +6,8 @@ package enum ExplanationText {
         var table = table(of: explanation.servers, chosen: explanation.chosen)
         if let obstacle = explanation.obstacle {
             let place =
-                explanation.chosen.map { "Without this obstacle, \(explanation.machine) would start on \($0)." }
-                ?? "Even without this obstacle, no server could run \(explanation.machine)."
+                explanation.chosen.map { "If a start were allowed, the pool would choose server \($0)." }
+                ?? "If a start were allowed, the pool would find no suitable server."
             table.note = "\(obstacle) \(place)"
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, because no server can run it."

@@ -132,7 +132,7 @@ package enum MachineText {
         guard let image = machine.suspendsTo, image.sharedRoot == nil else { return nil }
         return """
             The memory of \(machine.name) goes to the local disk of server \(image.server), because no shared storage has enough space. \
-            Only this server can resume \(machine.name).
+            Only \(image.server) can resume \(machine.name).
             """
     }
 

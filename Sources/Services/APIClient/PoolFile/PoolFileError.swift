@@ -24,7 +24,7 @@ package enum PoolFileError: Error, Hashable, Sendable {
         switch self {
         case .notFound(let places):
             """
-            No pool file was found at \(places.joined(separator: ", ")). \
+            No pool file was found at \(places.joined(separator: " or ")). \
             Log in with `ovm login --server ADDRESS`, choose a file with --pool FILE, or run this command as root on a server of the pool.
             """
         case .unsafe(let path, let reason):

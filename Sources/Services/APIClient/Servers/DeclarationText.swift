@@ -31,7 +31,10 @@ package enum DeclarationText {
             lastSign.map { "Server \(name) has been silent since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
                 ?? "The pool's history has no sign of life from server \(name)."
         ]
-        if server.status == "blocked" { lines.append("The agent of server \(name) waits for an operator, so the server is probably on.") }
+        if server.status == "blocked" {
+            if lastSign == nil { lines = [] }
+            lines.append("Server \(name) is probably on, because its agent has reported a problem. See `ovm server show \(name)`.")
+        }
         if server.machineCount == 0 {
             lines.append("No virtual machine is placed on server \(name).")
         } else {

@@ -84,9 +84,9 @@ package enum ServerText {
         }
         for machine in machines { table.add([machine.name, machine.status, machine.obstacle ?? "fits"]) }
         let count = server.machineCount == 1 ? "1 virtual machine is" : "\(server.machineCount) virtual machines are"
-        let some = stuck == machines.count ? "" : "\(stuck) of them "
-        let others = stuck == 0 ? "and can run on other servers" : "but \(some)cannot run on another server now"
-        return TextBlocks(["\(name) is in maintenance. \(count) still there, \(others).\n", table])
+        let which = stuck < machines.count ? "\(stuck) of them" : stuck == 1 ? "it" : "them"
+        let others = stuck == 0 ? " and can run on other servers" : ". The pool finds no other suitable server for \(which)"
+        return TextBlocks(["\(name) is in maintenance. \(count) still there\(others).\n", table])
     }
 
     private static func add(_ facts: ServerFactsDocument, to list: inout PropertyList) {

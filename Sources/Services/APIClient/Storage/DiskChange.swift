@@ -28,7 +28,7 @@ extension PoolClient {
         guard let device = MachineDevices(of: try await self.machine(machine))?.freeDisk else {
             throw .badRequest(
                 cause: """
-                    ovm found no free device name for the disk. Choose one yourself, such as xvdz: \
+                    The device names xvda to xvdo are all in use. Choose another one, such as xvdz: \
                     `ovm vm disk attach \(machine) '\(name),raw,xvdz,w'`.
                     """)
         }

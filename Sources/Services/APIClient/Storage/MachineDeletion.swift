@@ -24,8 +24,10 @@ extension PoolClient {
         return "it belongs to \(volume.owner ?? "another account"), or another virtual machine uses it"
     }
 
-    /// The message about disks that stay, as a part of a paragraph. Empty if there are none.
-    package static func sentence(ofKept disks: [String]) -> String {
-        disks.isEmpty ? "" : " However, these disks were kept: \(disks.joined(separator: ", "))."
+    /// The message after a virtual machine was deleted with its disks, which names the disks that stay.
+    package static func sentence(ofDeleted name: String, kept disks: [String]) -> String {
+        guard !disks.isEmpty else { return "\(name) is deleted with its disks." }
+        return "\(name) is deleted, but \(disks.count == 1 ? "1 disk was" : "\(disks.count) disks were") kept: "
+            + "\(disks.joined(separator: ", "))."
     }
 }

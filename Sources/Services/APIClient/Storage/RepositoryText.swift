@@ -43,7 +43,9 @@ extension RepositoryText {
         let space = repository.freeMiB.map { " with \(QuantityText.memory(mebibytes: $0)) free" } ?? ""
         let begin = TextTable.printable("Repository \"\(repository.name)\" is \(repository.status)\(space).")
         switch repository.servers.count {
-        case 0: return "\(begin) No server has reported it yet."
+        case 0:
+            return TextTable.printable(
+                "Repository \"\(repository.name)\" was added, but no server sees it yet. Check again with `ovm storage ls`.")
         case 1:
             return TextTable.printable(
                 """

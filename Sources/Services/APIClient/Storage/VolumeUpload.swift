@@ -49,9 +49,9 @@ package struct VolumeUpload: Sendable {
             } catch {
                 let cause = try Self.causeOfPause(error)
                 guard ContinuousClock.now - lastSuccess < rhythm.patience else {
-                    let told = "\(QuantityText.bytes(arrived)) of \(QuantityText.bytes(file.length)) have arrived."
+                    let part = "\(QuantityText.bytes(arrived)) of \(QuantityText.bytes(file.length))"
                     throw .taskFailed(
-                        cause: "The upload of \"\(volume)\" was interrupted. \(cause) \(told) Repeat the command to continue.")
+                        cause: "The upload of \"\(volume)\" stopped at \(part). \(cause) Repeat the command to continue.")
                 }
                 // A server forgets the upload as soon as it has all bytes.
                 report(arrived == file.length ? .completing : .waiting(cause: cause))
@@ -165,8 +165,8 @@ package struct VolumeUpload: Sendable {
         case let pause as UploadPause: return pause.cause
         case AttemptFailure.cancelled: throw .cancelled
         case let failure as AttemptFailure:
-            return SentenceText.of("The connection was lost", cause: ConnectionFailureText.text(of: failure))
-        case let error as ClientError where error.meansNothingDone: return error.message
+            return SentenceText.of("The connection to the server failed", cause: ConnectionFailureText.text(of: failure))
+        case let error as ClientError where error.meansNothingDone: return "No Server Pool Master can be reached."
         case ClientError.problem(let problem) where problem.kind == .notFound:
             throw .taskFailed(cause: "Somebody cancelled the upload or deleted the unfinished file. Repeat the command to begin again.")
         case let error as ClientError: throw error

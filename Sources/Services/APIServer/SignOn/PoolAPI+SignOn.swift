@@ -133,7 +133,7 @@ extension APIRefusal {
         // The cause can name files of this server, and the caller is still unknown. The log has it.
         case .notConfigured:
             self.init(.providerUnavailable, cause: "This server's single sign-on settings (sso.json) are not valid.", cure: failure.cure)
-        case .unavailable: self.init(.providerUnavailable, cause: failure.cause, cure: failure.cure)
+        case .unavailable, .unsuitable: self.init(.providerUnavailable, cause: failure.cause, cure: failure.cure)
         case .refused: self.init(.forbidden, cause: failure.cause, cure: failure.cure)
         case .tooMany:
             self.init(.tooMany, cause: failure.cause, cure: failure.cure)

@@ -136,7 +136,7 @@ struct MachineDraft: Sendable {
     private func freeDevice() throws(APIRefusal) -> String {
         guard let device = settings.freeDisk else {
             throw APIRefusal(
-                .badRequest, cause: "The request has too many disks. A new virtual machine can have 15, including CD drives.",
+                .badRequest, cause: "The new virtual machine would have more than 15 disks. CD drives and a template's disks count too.",
                 cure: "Request fewer disks. Attach the others later, each with a device name such as xvdp.")
         }
         return device

@@ -107,7 +107,9 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
             await hub.run { () throws(ConsoleFailure) in try await consoles.console(of: domain, .text) }
             await self.forget(hub, of: domain)
         }
-        guard let viewer = try await hub.join() else { throw .notRunning(cause: "The console ended while it was being opened.") }
+        guard let viewer = try await hub.join() else {
+            throw .notRunning(cause: "The console ended while it was being opened, probably because the virtual machine stopped.")
+        }
         return viewer
     }
 

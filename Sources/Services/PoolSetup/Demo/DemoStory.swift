@@ -21,7 +21,7 @@ extension DemoPool {
             let killed = try await killMaster()
             try await bringBack(killed)
         } else {
-            say("No failover is shown: a pool of \(servers.count) cannot run without its master. Use 3 servers.")
+            say("No failover is shown, because a pool needs at least 3 servers to survive the loss of its master.")
         }
         try await showPool()
     }
@@ -73,7 +73,7 @@ extension DemoPool {
         let folder = try DemoStorage.make(in: settings.folder)
         let request = CreateRepositoryRequest(name: "main", path: folder)
         _ = try await post(RepositoryDocument.self, "/v1/repositories", request)
-        _ = try await wait(for: "all servers to see the repository main") {
+        _ = try await wait(for: "all servers to see the repository \"main\"") {
             let repository = try await self.get(RepositoryDocument.self, "/v1/repositories/main")
             return repository.servers.count == self.servers.count ? true : nil
         }

@@ -91,7 +91,11 @@ struct LoginCommand: AsyncParsableCommand {
         let key = pool.servers.map(\.key).joined()
         if let serverKey {
             guard serverKey.lowercased() == key else {
-                throw ClientError.badAnswer(cause: "The server \(address) has the key \(key), which does not match --server-key.")
+                throw ClientError.badRequest(
+                    cause: """
+                        The server \(address) has the key \(key), which does not match --server-key. Check the address and the key that \
+                        you entered. If both are right, somebody may be intercepting the connection.
+                        """)
             }
         } else {
             Console.note(

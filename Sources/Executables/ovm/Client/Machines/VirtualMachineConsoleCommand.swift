@@ -120,7 +120,8 @@ struct VirtualMachineDisplayCommand: AsyncParsableCommand {
                             Console.complain($0)
                         }
                     } catch let error as IOError {
-                        Console.complain("Port \(port) cannot be opened: \(error). Choose another --port, or omit the option.")
+                        let cause = String(cString: strerror(error.errnoCode))
+                        Console.complain("Port \(port) cannot be opened: \(cause). Choose another --port, or omit the option.")
                         throw ExitCode(1)
                     }
                 }

@@ -31,7 +31,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
             guard !withDisks else {
                 let (done, kept) = try await client.deleteMachineWithDisks(name)
                 try await client.settle(done)
-                let sentence = "\(name) is deleted with its disks.\(PoolClient.sentence(ofKept: kept))"
+                let sentence = PoolClient.sentence(ofDeleted: name, kept: kept)
                 return try console.confirm(done, TextTable.printable(sentence))
             }
             let disks = try await client.ownDisks(of: name)
@@ -57,7 +57,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
                 let ended = try await client.follow(task, isOneOfMany: true)
                 guard ended.status == "done" else { throw .taskFailed(cause: ended.cause ?? "Task \(task) was \(ended.status).") }
             }
-            if !kept.isEmpty { Console.note(TextTable.printable("\(name):\(PoolClient.sentence(ofKept: kept))") + "\n") }
+            if !kept.isEmpty { Console.note(TextTable.printable(PoolClient.sentence(ofDeleted: name, kept: kept)) + "\n") }
             return machine
         }
     }

@@ -74,7 +74,7 @@ struct FileTransfer {
             upload: UploadRequest(bytes: file.length, sha256: source.digest?.lowercased()), group: source.group)
         let begun = try await client.beginVolume(request, acceptsComplete: true)
         let cancelling = begun.task.map { " To cancel the upload, run `ovm task cancel \($0)`." } ?? ""
-        return try await Interruption.explained(by: "The upload is interrupted. Repeat the command to continue.\(cancelling)") {
+        return try await Interruption.explained(by: "The upload was interrupted. Repeat the command to continue.\(cancelling)") {
             let start = ContinuousClock.now
             var line = UploadLine(name, length: file.length, isTerminal: Console.isErrorTerminal)
             defer { if let text = line.end() { Console.note(text) } }

@@ -20,7 +20,7 @@ package struct ConsoleSession: Sendable {
     func run(over socket: any ConsoleStream) async {
         guard await service.consoleSeats.take(seat) else {
             stream.close(nil)
-            return socket.close(.tooMany(cause: "The console did not open in time."))
+            return socket.close(.lost(cause: "The console took too long to open."))
         }
         await withDiscardingTaskGroup { group in
             group.addTask { await watch(socket) }
