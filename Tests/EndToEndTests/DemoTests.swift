@@ -65,7 +65,7 @@ struct DemoTests {
         let outcome = try scene.run("pool", "demo", "--dir", folder, "--once", "--servers", "\(servers)")
 
         #expect(outcome.status == 0, "\(outcome.output)\n\(outcome.errors)")
-        #expect(outcome.output.contains("a pool of \(servers) cannot run without its master"))
+        #expect(outcome.output.contains("a pool needs at least 3 servers"))
         #expect(!outcome.output.contains("failover: "))
         #expect(try processes().isEmpty)
     }

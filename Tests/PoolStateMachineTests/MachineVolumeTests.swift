@@ -81,7 +81,7 @@ struct MachineVolumeTests {
         #expect(cause.contains("Task \(task) failed or was cancelled"))
         let start = pool.scene.apply(.startMachine(machine.id))
         expectRefused(start, .noServerFits)
-        #expect(Self.message(start).contains("cannot open the disk \"b\", which could not be created"))
+        #expect(Self.message(start).contains("cannot use the disk \"b\", because that disk is in an error state"))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -97,7 +97,7 @@ struct MachineVolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(early, .noServerFits)
-        #expect(Self.message(early).contains("server alpha cannot open the disk \"web\", which is not complete yet"))
+        #expect(Self.message(early).contains("Server alpha cannot use the disk \"web\", because that disk is not complete yet"))
         #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
         try pool.scene.start(machine.id)
     }
@@ -143,8 +143,8 @@ struct MachineVolumeTests {
         expectRefused(refused, .noServerFits)
         #expect(
             Self.message(refused) == """
-                The virtual machine needs 9000 MiB of memory, but the largest server has only 8000 MiB. Create virtual machine now with \
-                `--memory 8000M` or less, or without `--start`.
+                The virtual machine needs 9000 MiB of memory, but the largest server has only 8000 MiB. Use `--memory 8000M` or less. \
+                To create now without starting it, omit `--start`.
                 """)
         let smaller = "Make the virtual machine smaller: `ovm vm set later --memory 8000M`."
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")

@@ -115,11 +115,13 @@ struct OperationTableTests {
                 expectRefused(outcome, .machineStateForbids)
                 guard case .refused(let refusal) = outcome else { continue }
                 let words = try #require(Self.participles[operation])
-                let verb = row.status == .error ? "has the status" : "is"
+                let verb = row.status == .error || row.status == .unknown ? "has the status" : "is"
                 let needsNoDomain: [MachineOperation] = [.start, .resize, .changeDevices, .rename, .delete, .resetStatus]
                 let isBlockedByDomain = row.status == .error && needsNoDomain.contains(operation)
                 let obstacle = isBlockedByDomain ? "its domain still exists" : "it \(verb) \(row.status.rawValue)"
-                #expect(refusal.message.contains("cannot be \(words), because \(obstacle)"), "\(refusal.message)")
+                let isReached = [.pause: .paused, .suspend: .suspended, .stop: .poweredOff][operation] == row.status
+                let expected = isReached ? " is already " : "cannot be \(words), because \(obstacle)"
+                #expect(refusal.message.contains(expected), "\(refusal.message)")
                 #expect(attempt.state.machines[id] == scene.state.machines[id])
             }
             #expect(attempt.state.inconsistency == nil)

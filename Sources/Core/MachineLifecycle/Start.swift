@@ -109,7 +109,9 @@ extension VirtualMachine {
             let sentence = end.reason.sentence + (end.dump.map { " \($0.sentence)" } ?? "")
             guard end.isTooSoon else { return (end.reason, sentence) }
             let floor = agent.limits.restartFloor.components.seconds
-            return (end.reason, "\(sentence) The guest had run for less than \(floor) s, so the pool leaves it off to avoid a restart loop.")
+            return (
+                end.reason, "\(sentence) The guest had run for less than \(floor) s, so the pool leaves it off to avoid a restart loop."
+            )
         }
         guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.sentence) }
         if let failure = attempts[.unpause]?.failure ?? attempts[.create]?.failure {

@@ -53,7 +53,7 @@ extension PlacementPlanner {
 }
 
 extension VolumeDefect {
-    /// The state of the volume, as a text that follows its name and "which".
+    /// The state of the volume, as a text that follows "that disk".
     var words: String {
         switch self {
         case .unfinished: "is not complete yet"

@@ -319,7 +319,7 @@ struct MachineRouteTests {
         #expect(answer.problem?.servers?.map { $0.refusal?.type } == ["not-enough-memory", "not-preferred"])
         #expect(answer.problem?.servers?.first?.refusal?.message == "alpha has 4096 MiB of memory free, but the machine needs 5000 MiB.")
         #expect(answer.problem?.detail.hasPrefix("No server can take virtual machine web01. Server alpha has 4096 MiB") == true)
-        #expect(answer.problem?.cure.hasPrefix("Make the virtual machine smaller") == true)
+        #expect(answer.problem?.cure.hasPrefix("Stop other virtual machines") == true)
     }
 
     @Test("an explanation of a machine that cannot start has the same reason as the start, unless its server is assumed to be gone")

@@ -284,6 +284,5 @@ enum OpenAPIProblems {
     }
 
     private static let offAlready = PoolRefusal(
-        .machineStateForbids,
-        "Virtual machine web01 cannot be stopped, because it is PoweredOff. To see the allowed operations, run `ovm vm show web01`.")
+        .machineStateForbids, "Virtual machine web01 is already powered off. No action is needed.")
 }

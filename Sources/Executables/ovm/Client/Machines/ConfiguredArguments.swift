@@ -10,7 +10,10 @@ struct ConfiguredArguments: ParsableArguments {
         case coredumpRestart = "coredump-restart"
     }
 
-    @Option(help: ArgumentHelp("The boot order: c is disk, d is CD, n is network. For example, `--boot dc` tries the CD first, then the disk.", valueName: "letters"))
+    @Option(
+        help: ArgumentHelp(
+            "The boot order: c is disk, d is CD, n is network. For example, `--boot dc` tries the CD first, then the disk.",
+            valueName: "letters"))
     var boot: String?
     @Option(help: "What to do if the guest crashes.")
     var onCrash: CrashAction?

@@ -31,7 +31,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
               ovm vm set web01 --memory 8G --vcpus 4
               ovm vm set web01 --add-rule spread-web --remove-rule old
               ovm vm set web01 --preferred ""
-              ovm vm set 'web*' --tag team=night --preferred alpha,beta
+              ovm vm set 'web*' --preferred alpha,beta
               ovm vm set db01 --start-order 1 --start-delay 30s
               ovm vm set 'test-*' --autostart off
               ovm vm set db01 --boot dc --maxmem 16G --on-crash restart

@@ -21,7 +21,9 @@ struct VirtualMachineConfigurationCommand: AsyncParsableCommand {
                   ovm vm config check -o json *.cfg
                 """)
 
-        @Option(name: .shortAndLong, help: "The output format. 'wide' is the same as 'table'. 'name' prints only the names.")
+        @Option(
+            name: .shortAndLong,
+            help: "The output format. 'wide' is the same as 'table'. 'name' prints only the names of the virtual machines.")
         var output: OutputForm = .table
         @Argument(help: ArgumentHelp("The files, or - for standard input.", valueName: "file"), completion: .file(extensions: ["cfg"]))
         var files: [String]
@@ -62,12 +64,13 @@ struct VirtualMachineConfigurationCommand: AsyncParsableCommand {
 extension VirtualMachineConfigurationCommand {
     struct Convert: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "convert", abstract: "Convert a vm.cfg to xl.cfg syntax, for ovm or for Xen's xl.",
+            commandName: "convert", abstract: "Convert a vm.cfg to the syntax of xl.cfg.",
             discussion: """
                 The command prints the result to standard output. Comments in the original file are dropped. The command warns about \
                 likely mistakes, such as two interfaces with the same MAC address.
 
-                By default, the result is for ovm and keeps all settings. To use the result with Xen's xl, add `--for xl`. The command \
+                By default, the result keeps all settings, even those that only ovm understands. \
+                To use the result with Xen's xl, add `--for xl`. The command \
                 then comments out the settings that xl cannot read, and changes the disk access mode `w!` (shared write) to `rw`. It warns \
                 about each change.
 

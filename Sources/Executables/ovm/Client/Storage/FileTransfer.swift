@@ -7,7 +7,7 @@ import PoolModel
 struct FileSourceArguments: ParsableArguments {
     @Argument(
         help: ArgumentHelp(
-            "A file on this computer. Managers can also enter an http or https URL for the pool to download.", valueName: "file"),
+            "A file on this computer. If your account has the role `manager`, you can also enter an http or https URL.", valueName: "file"),
         completion: .file())
     var source: String
     @Option(help: "The name in the pool (default: the file name without its extension).")
