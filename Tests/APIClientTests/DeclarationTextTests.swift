@@ -40,8 +40,8 @@ struct DeclarationTextTests {
         #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The pool's history has no sign of life"))
         #expect(
             text == """
-                Server charlie is probably on, because its agent has reported a problem. See `ovm server show charlie`.
-                No virtual machine is placed on server charlie.
+                Server charlie is probably on, because its agent was able to send a report. See `ovm server show charlie`.
+                The pool has no virtual machines on server charlie.
 
                 """)
     }

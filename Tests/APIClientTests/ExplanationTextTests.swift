@@ -29,7 +29,8 @@ struct ExplanationTextTests {
         let lost = ExplanationText.text(of: explanation).note
 
         #expect(free == "web01 would start on beta.")
-        #expect(lost == "It is Unknown. Wait. If a start were allowed, the pool would choose server beta." && explanation.names.isEmpty)
+        #expect(lost == "It is Unknown. Wait. The table shows the choice of a server as if web01 were off and could start.")
+        #expect(explanation.names.isEmpty)
     }
 
     @Test("the reasons of the servers are listed once, one line each")

@@ -183,7 +183,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let sender = await failure { try await scene.sending.network.openTransfer(there) }
             let receiver = await failure { try await scene.receiving.network.awaitTransfer(here) }
 
-            #expect(sender == "Server server2 ended the transfer. The target server was not ready for the migration within 0 s.")
+            #expect(sender == "Server server2 ended the transfer. The preparations for the migration were not complete within 0 s.")
             #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)
             #expect(await scene.receiving.awaitedTransfers == 0)
@@ -293,7 +293,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let (near, far) = try await scene.way()
             let (end, frame) = try await scene.answer(to: 1)
 
-            #expect(frame == .transferEnd(TransferFailure("The target server already has a connection for this migration.")))
+            #expect(frame == .transferEnd(TransferFailure("A migration can have only one connection, and this was the second.")))
             try await eventually("the connection stays open") { end.isClosed }
             try await near.write([5])
             #expect(try await far.read() == [5])
@@ -304,7 +304,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             try await eventually("no call") { await scene.receiving.waitingCalls == 1 }
             #expect(
                 try await scene.answer(to: 1, machine: 8).frame
-                    == .transferEnd(TransferFailure("The target server already has a connection for this migration.")))
+                    == .transferEnd(TransferFailure("A migration can have only one connection, and this was the second.")))
             #expect(await scene.receiving.waitingCalls == 1)
         }
     }
@@ -313,7 +313,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
     func refusesTheWrongOne() async throws {
         try await Scene.with { scene in
             let refusal = PeerFrame.transferEnd(
-                TransferFailure("The target server expects this virtual machine from a different source server."))
+                TransferFailure("The virtual machine was expected from a different source server."))
             let (there, here) = (try Scene.transfer(with: 2), try Scene.transfer(with: 1))
             let early = try await scene.intruder(3)
             try early.send(scene.call(as: 3))
@@ -340,7 +340,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
                     == "The source server has reached its limit of 1 outgoing migrations. Try again later.")
             #expect(
                 try await scene.answer(to: 3, machine: 9).frame
-                    == .transferEnd(TransferFailure("The target server has reached its limit of 1 incoming migrations.")))
+                    == .transferEnd(TransferFailure("The limit of 1 incoming migrations was reached.")))
 
             near.close(nil)
             far.close(nil)

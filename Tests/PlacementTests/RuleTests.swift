@@ -58,9 +58,9 @@ struct RuleTests {
         #expect(
             Self.refusals(decision) == [
                 "alpha":
-                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
+                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 (now on server beta)",
                 "gamma":
-                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
+                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 (now on server beta)",
             ])
     }
 
@@ -107,8 +107,9 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.concession) == [
-                "does not satisfy the soft rule \"pair\", which asks for this virtual machine to run together with db01 on server gamma",
-                "hosts web01, so choosing this server breaks the soft rule \"spread\"",
+                "does not satisfy the soft rule \"pair\", which asks for this virtual machine to run together with db01 "
+                    + "(now on server gamma)",
+                "does not satisfy the soft rule \"spread\", which asks for this virtual machine to stay apart from web01",
             ])
     }
 

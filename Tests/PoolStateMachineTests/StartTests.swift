@@ -38,7 +38,7 @@ struct StartTests {
         guard case .refused(let refusal) = third else { return }
         #expect(
             refusal.message.contains(
-                ". Server alpha has 3000 MiB of memory free, but the machine needs 5000 MiB. Server beta has the same problem. "),
+                "needs 5000 MiB. Server beta has 3000 MiB of memory free, but the machine needs 5000 MiB. "),
             "\(refusal)")
         #expect(Set(ids.prefix(2).compactMap { scene.state.machines[$0]?.placement?.server }) == [PoolScene.one, PoolScene.two])
         #expect(scene.state.machines[ids[2]]?.placement == nil)

@@ -62,7 +62,7 @@ struct AgentConfigurationTests {
         let cases: [(key: String, value: Any?, reason: String)] = [
             ("pool", "pool", "`pool` must be a UUID"),
             ("storage", "", "`storage` must be a UUID"),
-            ("server", 0, "`server` must be 1 or higher"),
+            ("server", 0, "the field `server` must be a number above 0"),
             ("server", -1, "it has a syntax error or a number out of range"),
             ("server", "one", "`server` has the wrong type"),
             ("name", "a b", "`name` must have 1 to 63 letters, digits, dots, hyphens or underscores"),
@@ -73,7 +73,7 @@ struct AgentConfigurationTests {
             ("roles", ["master"], "`roles` may only contain `vm` and `utility`"),
             ("hypervisor", "kvm", "`hypervisor` has an unknown value"),
             ("initialPeers", [peer, peer], "`initialPeers` contains a server twice"),
-            ("initialPeers", [peer.merging(["server": 0]) { $1 }], "each `server` in `initialPeers` must be 1 or higher"),
+            ("initialPeers", [peer.merging(["server": 0]) { $1 }], "each field `server` in `initialPeers` must be a number above 0"),
             ("initialPeers", [peer.merging(["name": ""]) { $1 }], "`initialPeers` has a server with an invalid name"),
             ("initialPeers", [peer.merging(["address": "b"]) { $1 }], "each `address` in `initialPeers` must have the form HOST:PORT"),
             ("initialPeers", [peer.merging(["key": "b"]) { $1 }], "each `key` in `initialPeers` must be 64 hexadecimal digits"),
@@ -106,7 +106,7 @@ struct AgentConfigurationTests {
 
             let error = refusal { () throws(EnvironmentError) in try bad.write(to: directory) }
 
-            #expect(error == .badConfiguration(path: directory.configurationFile, reason: "`server` must be 1 or higher"))
+            #expect(error == .badConfiguration(path: directory.configurationFile, reason: "the field `server` must be a number above 0"))
             #expect(!directory.isFounded)
         }
     }

@@ -81,7 +81,9 @@ struct RunCounterTests {
 
             #expect(
                 Self.refusal(of: directory)
-                    == .refused(operation: "use", path: "\(directory.runsFolder)/runs", reason: "it does not contain a number"))
+                    == .refused(
+                        operation: "use the counter file", path: "\(directory.runsFolder)/runs",
+                        reason: "it is damaged. The file must contain one number"))
         }
     }
 }

@@ -21,7 +21,7 @@ extension AgentConfiguration {
     var fault: String? {
         guard UniqueIdentifier(pool) != nil else { return "`pool` must be a UUID" }
         guard UniqueIdentifier(storage) != nil else { return "`storage` must be a UUID" }
-        guard server > 0 else { return "`server` must be 1 or higher" }
+        guard server > 0 else { return "the field `server` must be a number above 0" }
         guard ServerName(name) != nil else { return "`name` must have 1 to 63 letters, digits, dots, hyphens or underscores" }
         guard (1...Self.longestPoolName).contains(poolName.utf8.count) else {
             return "`poolName` must be 1 to \(Self.longestPoolName) bytes long"
@@ -48,7 +48,7 @@ extension AgentConfiguration {
         guard initialPeers.count <= Self.mostPeers else { return "`initialPeers` has more than \(Self.mostPeers) servers" }
         guard Set(initialPeers.map(\.server)).count == initialPeers.count else { return "`initialPeers` contains a server twice" }
         for peer in initialPeers {
-            guard peer.server > 0 else { return "each `server` in `initialPeers` must be 1 or higher" }
+            guard peer.server > 0 else { return "each field `server` in `initialPeers` must be a number above 0" }
             guard ServerName(peer.name) != nil else { return "`initialPeers` has a server with an invalid name" }
             guard Self.isPossible(peer.address) else { return "each `address` in `initialPeers` must have the form HOST:PORT" }
             guard peer.key.utf8.count == 64, peer.key.allSatisfy(\.isHexDigit) else {

@@ -54,7 +54,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badDuration: "The duration is below zero or longer than a day."
         case .notEnded(let number):
             "The memory of domain \(number) can be dumped only after a crash or shutdown, and before the domain is destroyed."
-        case .notSuspended(let number): "Domain \(number) is not suspended."
+        case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number): "The agent stopped during the suspend of domain \(number), so the guest was resumed."
         case .noSuchImage(let path):
             "The image \(path) was deleted, perhaps by an earlier resume. Discard the saved memory: `ovm vm stop NAME --force`."

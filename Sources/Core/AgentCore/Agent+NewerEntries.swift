@@ -37,7 +37,8 @@ extension Agent {
                 .error,
                 """
                 Server \(serverName(sender)) sent log entry \(entry.index), which a newer agent version wrote. \(entry.cause) This agent \
-                cannot apply the entry, and will stop as soon as the pool confirms it. Install the newest agent version on this server.
+                cannot apply the entry. When the pool confirms the entry, this agent will stop. \
+                Install the newest agent version on this server.
                 """))
     }
 

@@ -122,8 +122,8 @@ extension Agent {
                     .warning,
                     """
                     The service \(restorer.name) is now enabled, and restores domains outside the pool's control. \
-                    After its next boot, this server will not return to the pool until the service is disabled. \
-                    Disable it now: `\(command)`.
+                    If this server reboots with the service enabled, the server cannot return to the pool. \
+                    Disable the service now: `\(command)`.
                     """))
         }
     }

@@ -178,7 +178,15 @@ package struct ServerView: Sendable {
     }
 
     /// `cureOfSilence` for a text that has not mentioned the silence yet.
-    package var silenceAndCure: String { mustJoinAgain ? cureOfSilence : "Server \(name) does not respond. \(cureOfSilence)" }
+    package var silenceAndCure: String {
+        mustJoinAgain ? cureOfSilence : "The pool cannot resolve this while server \(name) does not respond. \(cureOfSilence)"
+    }
+
+    /// `silenceAndCure` for a text about an unmanaged domain on the server.
+    package var silenceAndCureOfStray: String {
+        mustJoinAgain
+            ? cureOfSilence : "The pool counts that domain as running for as long as server \(name) does not respond. \(cureOfSilence)"
+    }
 
     /// `cureOfSilence` for a task that the silence has interrupted.
     package var cureOfInterruption: String {

@@ -21,7 +21,7 @@ extension VirtualMachine {
                 .machineStateForbids,
                 """
                 Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
-                Find the servers with leftovers in `ovm vm show \(name)`. Start their agents, then try again.
+                `ovm vm show \(name)` lists the servers that must clean up, in the line "leftovers on". Start their agents, then try again.
                 """)
         }
     }

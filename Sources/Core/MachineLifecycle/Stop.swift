@@ -52,7 +52,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        let file = "the file with the saved memory"
+        let file = "the memory image"
         step.forget(image, failure.map { "Server \(name) could not delete \(file). \($0)" } ?? "Server \(name) has deleted \(file).")
         return step
     }
@@ -63,7 +63,7 @@ extension VirtualMachine {
     package func leaveImage(_ event: String, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
-        step.forget(image, "The file with the saved memory is left over, because server \(servers[image.server].name) \(event).")
+        step.forget(image, "The memory image was not deleted. Server \(servers[image.server].name) had to delete it, but \(event).")
         return step
     }
 
@@ -100,7 +100,7 @@ extension MachineStep {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
         guard server.isHeard else {
-            return forget(image, "The file with the saved memory is left over, because server \(server.name) is unreachable.")
+            return forget(image, "The memory image was not deleted. Server \(server.name) had to delete it, but is unreachable.")
         }
         explain("The machine was suspended and is now being stopped, so server \(server.name) is deleting its saved memory.")
     }

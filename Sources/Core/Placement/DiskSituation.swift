@@ -173,7 +173,8 @@ extension PlacementRefusal {
         case .storageNotMounted(let root):
             return """
                 Mount \(root), or wait until that storage responds. The pool will then start the machine automatically. \
-                To start the machine without that storage, first cancel the automatic start: `ovm vm stop \(machine)`.
+                If \(root) is no longer shared storage, cancel the automatic start with `ovm vm stop \(machine)`, then run `ovm vm start \
+                \(machine)`.
                 """
         default: return nil
         }

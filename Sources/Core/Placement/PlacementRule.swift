@@ -93,7 +93,7 @@ package struct RuleConflict: Hashable, Sendable {
         let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"
         guard let machines, let partners else { return "does not satisfy \(rule)" }
         switch kind {
-        case .antiAffinity: return "hosts \(machines), so choosing this server breaks \(rule)"
+        case .antiAffinity: return "does not satisfy \(rule), which asks for this virtual machine to stay apart from \(machines)"
         case .affinity: return "does not satisfy \(rule), which asks for this virtual machine to run together with \(partners)"
         }
     }
@@ -101,5 +101,5 @@ package struct RuleConflict: Hashable, Sendable {
     /// The names of the machines. Nil if the reader may not see them.
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more machine\(count > 2 ? "s" : "")" : "\($0)" } }
     /// The machines, with the server if there is only one machine. Several machines may be on several servers.
-    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " on server \($0)" } ?? "" : "") } }
+    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " (now on server \($0))" } ?? "" : "") } }
 }

@@ -8,7 +8,7 @@ extension PoolState {
         store(account)
         note(
             entry, .account, account.name, .accountCreated,
-            "Account \(account.name) was created with the role \(account.role.word)\(Self.words(for: names(of: groups), "and is in")).")
+            "Account \(account.name) was created with the role `\(account.role.word)`\(Self.words(for: names(of: groups), "and is in")).")
         return .account(account.id)
     }
 
@@ -138,10 +138,10 @@ extension PoolState {
         changed.seesWholePool = seesWholePool
         let scope = seesWholePool ? "the whole pool" : "only its own virtual machines and those of its groups"
         let part = role == .viewer ? " and can see \(scope)" : ""
-        let previous = role == account.role ? "" : " The previous role was \(account.role.word)."
+        let previous = role == account.role ? "" : " The previous role was `\(account.role.word)`."
         try change(
             changed, .accountChanged,
-            "Account \(account.name) now has the role \(role.word)\(part).\(previous)", entry)
+            "Account \(account.name) now has the role `\(role.word)`\(part).\(previous)", entry)
         if role != .administrator { forgetJoinTokens(of: account) }
     }
 

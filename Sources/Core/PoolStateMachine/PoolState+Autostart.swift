@@ -37,7 +37,7 @@ extension PoolState {
             if let excess = excess(of: machine.requirements) {
                 return "\(excess.cause) Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
             }
-            let reasons = Self.reasons(shown(decision, to: sight))
+            let reasons = Self.reasons(of: shown(decision, to: sight), limit: 3)
             return "No server can take the virtual machine now. \(reasons)`ovm vm explain \(machine.name)` shows all servers."
         case .busy: return "The pool is starting other virtual machines first."
         case .ready: break
@@ -93,15 +93,6 @@ extension PoolState {
             }
         }
         return nil
-    }
-
-    /// The reasons of the first three servers, as sentences. A space follows each.
-    private static func reasons(_ decision: PlacementDecision) -> String {
-        let all = decision.verdicts.compactMap { verdict -> String? in
-            guard case .refused(let refusal) = verdict.finding else { return nil }
-            return "Server \(verdict.name) \(refusal.message). "
-        }
-        return all.prefix(3).joined()
     }
 
     // MARK: Starting

@@ -109,33 +109,21 @@ extension PoolState {
             let cure =
                 decision.cure(for: machine.name) ?? smaller
                 ?? "Stop other virtual machines, or change the memory, CPUs, preferred servers or rules of \(machine.name)."
-            throw Refused(
-                .noServerFits, "No server can \(verb) virtual machine \(machine.name). \(Self.reasons(of: decision))\(cure)")
+            let reasons = Self.reasons(of: decision, limit: 8)
+            throw Refused(.noServerFits, "No server can \(verb) virtual machine \(machine.name). \(reasons)\(cure)")
         }
         return (server, decision)
     }
 
-    /// The reasons against all servers, each given once. The API finds these sentences by their first word, `Server` or `Servers`.
-    private static func reasons(of decision: PlacementDecision) -> String {
-        var groups: [(message: String, servers: [String])] = []
-        for verdict in decision.verdicts {
-            guard case .refused(let refusal) = verdict.finding else { continue }
-            let isNamed = groups.count < 8 || groups.contains { $0.message == refusal.message }
-            let message = isNamed ? refusal.message : "is also unsuitable"
-            if let index = groups.firstIndex(where: { $0.message == message }) {
-                groups[index].servers.append(verdict.name.text)
-            } else {
-                groups.append((message, [verdict.name.text]))
-            }
+    /// One sentence for each of the first servers, with a space after it. The API finds these sentences by their first word, `Server`.
+    static func reasons(of decision: PlacementDecision, limit: Int) -> String {
+        let sentences = decision.verdicts.prefix(limit).compactMap { verdict -> String? in
+            guard case .refused(let refusal) = verdict.finding else { return nil }
+            return "Server \(verdict.name) \(refusal.message). "
         }
-        let sentences = groups.map { group -> String in
-            let reason = "Server \(group.servers[0]) \(group.message). "
-            let others = Array(group.servers.dropFirst())
-            guard !others.isEmpty else { return reason }
-            let names = Self.enumeration(others.count > 7 ? Array(others.prefix(7)) + ["\(others.count - 7) more"] : others)
-            return reason + (others.count == 1 ? "Server \(names) has" : "Servers \(names) have") + " the same problem. "
-        }
-        return sentences.joined()
+        let rest = decision.verdicts.dropFirst(limit)
+        let subject = rest.first.map { rest.count == 1 ? "Server \($0.name) is" : "Server \($0.name) and \(rest.count - 1) more are" }
+        return sentences.joined() + (subject.map { "\($0) also unsuitable. " } ?? "")
     }
 
     /// Describes a decision, for a text that is stored with the machine.
@@ -147,8 +135,9 @@ extension PoolState {
         }
         let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
         let comparison = others.isEmpty ? "" : ", compared with \(Self.enumeration(others))"
-        let broken = shown.verdicts.first.map { best in best.brokenRules.map { ". Server \(best.name) \($0.concession)" } } ?? []
-        return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken.joined())"
+        let flaws = shown.verdicts.first.map { best in best.brokenRules.map { "server \(best.name) \($0.concession)" } } ?? []
+        let broken = flaws.isEmpty ? "" : ". However, " + flaws.joined(separator: ". In addition, ")
+        return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken)"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.

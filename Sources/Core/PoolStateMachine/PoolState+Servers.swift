@@ -259,7 +259,7 @@ extension PoolState {
                 """)
         }
         if let stray = server.strays.first {
-            let advice = view.isHeard ? "Run `xl shutdown \(stray.domain)` on that server, then try again." : view.silenceAndCure
+            let advice = view.isHeard ? "Run `xl shutdown \(stray.domain)` on that server, then try again." : view.silenceAndCureOfStray
             throw Refused(
                 .serverInUse,
                 """
@@ -303,7 +303,7 @@ extension PoolState {
         guard PoolLimits.tokenLifetimeMilliseconds.contains(token.lifetimeMilliseconds) else {
             throw Refused(.invalidValue, "A join token must be valid for 1 minute to 30 days. Choose a lifetime in this range.")
         }
-        guard !token.roles.isEmpty else { throw Refused(.invalidValue, "A join token needs a role. Choose vm, utility or both.") }
+        guard !token.roles.isEmpty else { throw Refused(.invalidValue, "A join token needs a role. Choose `vm`, `utility` or both.") }
         for expired in tokens.values.filter({ $0.expiresAt <= poolTime }).map(\.id).sorted() where tokens.count >= PoolLimits.tokens {
             tokens[expired] = nil
         }
@@ -320,7 +320,7 @@ extension PoolState {
             entry, .token, id.description, .tokenCreated,
             """
             A join token with the ID \(id) was created. The server that joins with it gets the \
-            \(token.roles.words.count == 1 ? "role" : "roles") \(Self.enumeration(token.roles.words)).
+            \(token.roles.words.count == 1 ? "role" : "roles") \(Self.enumeration(token.roles.words.map { "`\($0)`" })).
             """)
         return .token(id)
     }

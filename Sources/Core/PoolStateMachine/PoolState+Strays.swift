@@ -32,7 +32,7 @@ extension PoolState {
         let cure =
             server.isHeard
             ? "Run `xl shutdown \(sighting.domain)` on server \(server.name), then try again."
-            : server.silenceAndCure
+            : server.silenceAndCureOfStray
         throw Refused(
             .machineSeenOutside,
             "Virtual machine \(machine.name) cannot be \(operation.participle), because \(sighting.words). \(cure)")

@@ -30,9 +30,16 @@ extension PoolState {
         guard let expected = entry.expected else { return }
         let version = version(changedBy: entry.command)
         guard version != expected else { return }
-        let cause =
-            version.map { "The object has changed since you read it (version \(expected), now \($0))" }
-            ?? "The request expects version \(expected), but the object does not exist or has no version number"
-        throw Refused(.changedMeanwhile, "\(cause). Check the current state, then repeat the change.")
+        guard let version else {
+            throw Refused(
+                .changedMeanwhile,
+                "The object that you want to change may have been deleted. If it still exists, repeat the request without a version.")
+        }
+        throw Refused(
+            .changedMeanwhile,
+            """
+            The object has changed since you read it (version \(expected), now \(version)). \
+            Check the current state, then repeat the change.
+            """)
     }
 }

@@ -145,11 +145,12 @@ extension PoolState {
         }
         guard volume.kind != .disk, !volume.isFirstBoot else {
             let reason = volume.isFirstBoot ? ", because it holds the first-boot settings of one virtual machine" : ""
+            let source = volume.isFirstBoot ? "that machine" : "a virtual machine that uses this disk"
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved for use by all accounts\(reason). Instead, create a template from the virtual \
-                machine, and approve the template.
+                \(volume.subject) cannot be approved for use by all accounts\(reason). Instead, create a template from \(source), \
+                and approve the template.
                 """)
         }
         if isApproved { try requireReady(volume) }

@@ -62,7 +62,7 @@ extension RaftNode {
         guard let position = hearPeer(sender) else { return }
         guard matchIndex <= log.lastIndex else {
             return effects.append(
-                .notice("Server number \(sender) acknowledged log entry \(matchIndex), which does not exist. The message was ignored."))
+                .notice("Server number \(sender) acknowledged pool change \(matchIndex), which does not exist. The message was ignored."))
         }
         let isNew = matchIndex > leading.peers[position].matchIndex
         if isNew {
@@ -175,7 +175,9 @@ extension RaftNode {
     ) {
         guard hearLeader(sender) else { return }
         guard !contradictsCommitted(previousIndex, previousTerm, entries) else {
-            return effects.append(.notice("Server number \(sender) sent log entries that contradict confirmed ones. They were ignored."))
+            return effects.append(
+                .notice("This server ignored changes from the master (server number \(sender)), because they contradict its pool database.")
+            )
         }
         // Every later leader has the entries that are committed here (leader completeness, Raft §5.4.3).
         guard previousIndex <= commitIndex || log.term(at: previousIndex) == previousTerm else {
@@ -331,7 +333,7 @@ extension RaftNode {
     mutating func reportLostEntries(to position: Int) {
         let peer = leading.peers[position]
         effects.append(
-            .notice("Server number \(peer.server) has lost log entries that it had already confirmed, up to entry \(peer.matchIndex)."))
+            .notice("Server number \(peer.server) has lost pool changes that it had already confirmed, up to index \(peer.matchIndex)."))
         emit(.entriesLost(matchIndex: peer.matchIndex), to: peer.server)
     }
 

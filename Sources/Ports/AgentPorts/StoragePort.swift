@@ -103,7 +103,7 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .recordTooNew(let path, let row, let cause):
             """
-            The record \(row) in the pool database \(path) was written by a newer version of ovm. \(cause) Install the newest agent \
+            The pool database \(path) has data that was written by a newer version of ovm (at `\(row)`). \(cause) Install the newest agent \
             version on this server, then start the agent again.
             """
         case .inUse(let path):

@@ -200,7 +200,7 @@ extension APIRefusal {
     /// cause, and all others are the cure. If no server fits, the sentences about each server also belong to the cause.
     init(_ refusal: PoolRefusal) {
         let sentences = refusal.message.split(separator: ". ")
-        let cure = sentences.dropFirst().drop { refusal.type == .noServerFits && $0.hasPrefix("Server") }
+        let cure = sentences.dropFirst().drop { refusal.type == .noServerFits && $0.hasPrefix("Server ") }
         let cause = sentences.dropLast(cure.count).joined(separator: ". ")
         self.init(Self.kind(of: refusal.type), cause: PoolAPI.sentence(cause), cure: cure.joined(separator: ". "))
         problem.detail = refusal.message

@@ -35,7 +35,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
             return context.fireUserInboundEventTriggered(event)
         }
         guard question.isExpected(handshake.peer) else {
-            return fail("A different server answered at the address of the virtual machine's server", context)
+            return fail("The connection for the console reached the wrong server", context)
         }
         send(.consoleCall(question.call), context)
     }

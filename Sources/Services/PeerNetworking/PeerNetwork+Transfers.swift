@@ -195,10 +195,10 @@ extension PeerNetwork: TransferPort {
         let others = connections.values.filter { $0.transfer != nil }
         connections[id]?.transfer = attempt
         guard others.count < configuration.limits.transfers else {
-            return refuse(id, stream, "The target server has reached its limit of \(configuration.limits.transfers) incoming migrations.")
+            return refuse(id, stream, "The limit of \(configuration.limits.transfers) incoming migrations was reached.")
         }
         guard !others.contains(where: { $0.transfer == attempt && $0.server == server }) else {
-            return refuse(id, stream, "The target server already has a connection for this migration.")
+            return refuse(id, stream, "A migration can have only one connection, and this was the second.")
         }
         if let awaited = board.awaited[attempt] {
             guard awaited.peer == server else { return refuse(id, stream, Self.notThePeer) }
@@ -210,13 +210,13 @@ extension PeerNetwork: TransferPort {
         let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
-                network.refuse(id, stream, "The target server was not ready for the migration within \(patience.components.seconds) s.")
+                network.refuse(id, stream, "The preparations for the migration were not complete within \(patience.components.seconds) s.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)
     }
 
-    private static let notThePeer = "The target server expects this virtual machine from a different source server."
+    private static let notThePeer = "The virtual machine was expected from a different source server."
 
     private func refuse(_ id: PeerConnectionID, _ stream: PeerTransferStream, _ cause: String) {
         // The place is free from now on, before the connection has closed.

@@ -61,7 +61,7 @@ package struct PoolJoin: Sendable {
         let data = try await ask("/v1/join?dryRun=true", key, storage: .random())
         let answer = try Self.read(JoinCheckedDocument.self, data)
         let sentence = """
-            Server \(setup.name) can join pool "\(answer.poolName)" with the roles \(answer.roles.joined(separator: ", ")). \
+            Server \(setup.name) can join pool "\(answer.poolName)" with the roles `\(answer.roles.joined(separator: "`, `"))`. \
             The server's clock differs from the pool's by \(answer.clockDifferenceMilliseconds) ms. Nothing was changed.
             """
         return Checked(sentence: sentence, warnings: answer.warnings ?? [])

@@ -154,7 +154,12 @@ struct RuleRouteTests {
         #expect(
             explained.servers.map(\.brokenRules) == [
                 nil,
-                [BrokenRuleDocument(rule: "apart", message: "beta hosts web01, so choosing this server breaks the soft rule \"apart\".")],
+                [
+                    BrokenRuleDocument(
+                        rule: "apart",
+                        message: "beta does not satisfy the soft rule \"apart\", which asks for this virtual machine to stay apart "
+                            + "from web01.")
+                ],
             ])
     }
 

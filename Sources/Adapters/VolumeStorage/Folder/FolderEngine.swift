@@ -113,7 +113,11 @@ struct FolderEngine: FileEngine {
     }
 
     func missing(_ file: String) -> StorageStop {
-        .other("The task needs the file \(place.path(of: file)), but cannot find it. Check the repository with `ovm storage check`.")
+        .other(
+            """
+            The file \(place.path(of: file)) is missing. Somebody may have deleted or renamed it before the task could finish. \
+            Check the repository with `ovm storage check`.
+            """)
     }
 
     func open(_ file: String) throws(StorageStop) -> OpenFile {

@@ -214,7 +214,8 @@ struct ThinPoolEngine: StorageEngine {
         guard let volume = try volumes(for: file).first(where: { $0.name == file }) else {
             throw .other(
                 """
-                The task needs the logical volume \(lvm.group)/\(file), but cannot find it. Check the repository with `ovm storage check`.
+                The logical volume \(lvm.group)/\(file) is missing. Somebody may have deleted or renamed it before the task could finish. \
+                Check the repository with `ovm storage check`.
                 """)
         }
         return volume

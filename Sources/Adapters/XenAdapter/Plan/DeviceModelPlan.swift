@@ -17,7 +17,10 @@ package struct DeviceModelPlan: Hashable, Sendable {
         isRestricted = false
         keys.warn(
             "disk", element: index,
-            "The device model (QEMU) runs as root, without restrictions, because it serves the disk \(disks[index].device).")
+            """
+            The device model (QEMU) runs as root, without restrictions. The disk \(disks[index].device) uses the backend qdisk, which \
+            needs root. Shared disks, network disks and all formats except raw use that backend.
+            """)
     }
 }
 

@@ -10,12 +10,12 @@ extension XenHypervisor: ConsolePort {
     package func console(of domain: UInt32, _ kind: ConsoleKind) async throws(ConsoleFailure) -> any ConsoleStream {
         switch kind {
         case .text:
-            let path = try await find("find the text console of domain \(domain)") { context throws(XenFailure) in
+            let path = try await find("text console", of: domain) { context throws(XenFailure) in
                 try self.terminal(of: domain, context)
             }
             return try await PseudoTerminal.open(path)
         case .display:
-            let address = try await find("find the display of domain \(domain)") { context throws(XenFailure) in
+            let address = try await find("display", of: domain) { context throws(XenFailure) in
                 try self.display(of: domain, context)
             }
             return try await Self.connect(to: address)
@@ -30,17 +30,17 @@ extension XenHypervisor: ConsolePort {
 
     package func tidyConsoleLogs(_ review: ConsoleLogReview) async { ConsoleLogFolder().tidy(review) }
 
-    /// Runs `work` to find something on the host. A nil result means that it does not exist.
+    /// Runs `work` to find a console of a domain. A nil result means that it does not exist.
     private func find<Value: Sendable>(
-        _ what: String, _ work: @escaping @Sendable (XenContext) throws(XenFailure) -> Value?
+        _ console: String, of domain: UInt32, _ work: @escaping @Sendable (XenContext) throws(XenFailure) -> Value?
     ) async throws(ConsoleFailure) -> Value {
         let found: Value?
         do throws(HypervisorError) {
-            found = try await look(what, work)
+            found = try await look("find the \(console) of domain \(domain)", work)
         } catch {
             throw .lost(cause: error.message)
         }
-        guard let found else { throw .noConsole(cause: "The virtual machine does not have this kind of console.") }
+        guard let found else { throw .noConsole(cause: "The virtual machine has no \(console).") }
         return found
     }
 

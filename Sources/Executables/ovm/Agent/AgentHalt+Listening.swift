@@ -24,6 +24,6 @@ extension AgentHalt {
     /// Reports that the query port's server ended without a request to stop.
     static func queryPortEnded(_ address: NetworkAddress) -> AgentHalt {
         AgentHalt(
-            message: "The query port \(address) closed for an unknown reason. Restart the agent.")
+            message: "The API stopped listening on \(address) for an unknown reason. Restart the agent.")
     }
 }

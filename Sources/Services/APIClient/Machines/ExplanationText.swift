@@ -5,10 +5,7 @@ package enum ExplanationText {
     package static func text(of explanation: ExplanationDocument) -> TextTable {
         var table = table(of: explanation.servers, chosen: explanation.chosen)
         if let obstacle = explanation.obstacle {
-            let place =
-                explanation.chosen.map { "If a start were allowed, the pool would choose server \($0)." }
-                ?? "If a start were allowed, the pool would find no suitable server."
-            table.note = "\(obstacle) \(place)"
+            table.note = "\(obstacle) The table shows the choice of a server as if \(explanation.machine) were off and could start."
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, because no server can run it."
             table.note = "\(explanation.machine) \(verdict)"

@@ -149,10 +149,10 @@ package struct PoolFile: Codable, Hashable, Sendable {
             return "a token in the file is empty, too long or has invalid characters"
         }
         for server in servers where NetworkAddress(server.query) == nil {
-            return "the API address of one of its servers does not have the form HOST:PORT"
+            return "each field `query` in the list `servers` must have the form HOST:PORT"
         }
         for server in servers where SHA256Digest(hexadecimal: server.key) == nil {
-            return "the key of one of its servers is not a SHA-256 in hexadecimal"
+            return "each field `key` in the list `servers` must be 64 hexadecimal digits"
         }
         return nil
     }

@@ -33,10 +33,10 @@ package enum DeclarationText {
         ]
         if server.status == "blocked" {
             if lastSign == nil { lines = [] }
-            lines.append("Server \(name) is probably on, because its agent has reported a problem. See `ovm server show \(name)`.")
+            lines.append("Server \(name) is probably on, because its agent was able to send a report. See `ovm server show \(name)`.")
         }
         if server.machineCount == 0 {
-            lines.append("No virtual machine is placed on server \(name).")
+            lines.append("The pool has no virtual machines on server \(name).")
         } else {
             lines.append("After the declaration, these virtual machines can start on other servers: \(machines(of: server)).")
             lines.append("The pool starts the ones that were running.")

@@ -90,7 +90,7 @@ package actor OutgoingFile {
                 piece = piece.isEmpty ? more : piece + more
             }
         } catch {
-            throw .badRequest(cause: "\(path) cannot be read: \(Self.reason(of: error)) Check the disk, then repeat the command.")
+            throw .badRequest(cause: "\(path) cannot be read: \(Self.reason(of: error)) Fix the cause, then repeat the command.")
         }
         guard piece.count == count else {
             throw .badRequest(

@@ -29,8 +29,8 @@ extension PoolAPI {
         if let count = wanted.virtualCPUs {
             try Self.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }
-        for names in [wanted.preferredServers, wanted.without] {
-            try Self.check(names?.count ?? 0, "`preferredServers` and `without` can each list", 0...PoolLimits.servers, "servers")
+        for (field, names) in [("preferredServers", wanted.preferredServers), ("without", wanted.without)] {
+            try Self.check(names?.count ?? 0, "The field `\(field)` can list", 0...PoolLimits.servers, "servers")
         }
         let tags = try Self.selectors(wanted.tags ?? [], most: APILimits.explainedTags)
         return try await answer(request) { state, _ throws(APIRefusal) in

@@ -78,7 +78,8 @@ enum OpenAPIExample {
         "id": "5f0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d10", "uuid": "0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01", "name": "web01",
         "Pool.name": "demo", "Server.name": "alpha", "ServerReference.name": "alpha", "Card.name": "eth0", "Bridge.name": "xenbr0",
         "Member.name": "alpha", "Rule.name": "spread-web", "machines": "web01", "BrokenRule.rule": "spread-web",
-        "BrokenRule.message": "alpha hosts web02, so choosing this server breaks the soft rule \"spread-web\".",
+        "BrokenRule.message":
+            "alpha does not satisfy the soft rule \"spread-web\", which asks for this virtual machine to stay apart from web02.",
         "poolName": "demo", "master": "alpha",
         "rules": "spread-web", "server": "alpha", "preferredServers": "alpha", "chosen": "alpha",
         "Server.key": "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae",

@@ -387,8 +387,8 @@ extension OpenAPIDocument {
         OpenAPIObject(
             "EventList",
             """
-            Events after an index. Send `through` as `since` to get the following events. `tagsMissingThrough`: events about tags up to this \
-            index are missing, because they are no longer stored.
+            Events after an index. Send `through` as `since` to get the following events. \
+            `tagsMissingThrough`: the pool has deleted its tag events up to this index, so they are missing.
             """,
             [Property("events", .list(.named("Event"))), Property("through", .integer), .optional("tagsMissingThrough", .integer)]),
     ]

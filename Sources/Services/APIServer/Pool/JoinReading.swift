@@ -81,7 +81,8 @@ struct JoinReading: Sendable {
     private static func code(_ text: String) throws(APIRefusal) -> [UInt8] {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
             throw .badField(
-                "signingRequestCode", text, expected: "the signing request's HMAC-SHA-256 in base64url. Its key is the join token's secret")
+                "signingRequestCode", text,
+                expected: "the signing request's HMAC-SHA-256 in base64url. The HMAC key is the join token's secret")
         }
         return bytes
     }

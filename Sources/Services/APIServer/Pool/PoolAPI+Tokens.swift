@@ -75,14 +75,15 @@ extension PoolAPI {
     private static func roles(_ words: [String]) throws(APIRefusal) -> ServerRoles {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
-            throw APIRefusal(.badRequest, cause: "The request lists too many roles.", cure: "List vm, utility or both, each only once.")
+            throw APIRefusal(
+                .badRequest, cause: "The request lists too many roles.", cure: "Choose `vm`, `utility` or both, each only once.")
         }
         for word in words {
             guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm` or `utility`") }
             roles.insert(role)
         }
         guard !roles.isEmpty else {
-            throw APIRefusal(.badRequest, cause: "The request lists no role for the token.", cure: "Choose the role vm, utility or both.")
+            throw APIRefusal(.badRequest, cause: "The request lists no role for the token.", cure: "Choose `vm`, `utility` or both.")
         }
         return roles
     }

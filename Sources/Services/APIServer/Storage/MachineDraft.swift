@@ -137,7 +137,7 @@ struct MachineDraft: Sendable {
         guard let device = settings.freeDisk else {
             throw APIRefusal(
                 .badRequest, cause: "The new virtual machine would have more than 15 disks. CD drives and a template's disks count too.",
-                cure: "Request fewer disks. Attach the others later, each with a device name such as xvdp.")
+                cure: "Request fewer disks.")
         }
         return device
     }

@@ -105,15 +105,15 @@ extension PoolAPI {
             if let offset = await volumes.received(for: job) { return offset }
             do { try await Task.sleep(for: APILimits.uploadPause) } catch { break }
         }
-        throw Self.uploadNotReady("This server is not ready to receive the upload yet.")
+        throw Self.uploadNotReady("This server is not ready to receive the upload yet.", cure: "Try again.")
     }
 
     static func withoutServer(_ cause: String) -> APIRefusal {
-        uploadNotReady("No server can receive the upload now. \(cause)")
+        uploadNotReady("No server can receive the upload now. \(cause)", cure: "When a server is ready, send the data again.")
     }
 
-    private static func uploadNotReady(_ cause: String) -> APIRefusal {
-        var refusal = APIRefusal(.notReady, cause: sentence(cause), cure: "Try again.")
+    private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {
+        var refusal = APIRefusal(.notReady, cause: sentence(cause), cure: cure)
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }

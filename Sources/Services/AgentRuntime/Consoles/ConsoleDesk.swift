@@ -92,7 +92,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
         }
         let found = reports.first { $0.ownership?.machine == request.machine && $0.ownership?.epoch == request.epoch }
         guard let found else {
-            throw .notRunning(cause: "Virtual machine \(request.name) is not running on its assigned server.")
+            throw .notRunning(cause: "Virtual machine \(request.name) has probably just stopped.")
         }
         return found.domain
     }
