@@ -24,7 +24,7 @@ struct RestorerTests {
         scene.elapse(.seconds(1))
 
         #expect(errors.count == 1)
-        #expect(errors.first?.contains("Run `systemctl mask xendomains` on that server.") == true)
+        #expect(errors.first?.contains("Run `systemctl mask xendomains` on server ") == true)
         #expect(blocked.obstacle == errors.first)
         #expect(blocked.session == SessionNumber(1) && !blocked.isSessionOpen)
         guard case .notTaken(let cause)? = answers.first else { throw AgentScene.NoAnswer() }

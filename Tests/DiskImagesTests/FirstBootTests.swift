@@ -88,7 +88,7 @@ struct FirstBootTests {
         arguments: [
             (FirstBoot(hostName: "a", address: "10.0.0.7"), "The address 10.0.0.7 for the first boot is invalid."),
             (FirstBoot(hostName: "a", address: "10.0.0.7/33"), "The address 10.0.0.7/33 for the first boot is invalid."),
-            (FirstBoot(hostName: "a", address: "10.0.0.7/24", gateway: "fe80::1"), "The gateway fe80::1 for the first boot does not match"),
+            (FirstBoot(hostName: "a", address: "10.0.0.7/24", gateway: "fe80::1"), "The gateway fe80::1 for the first boot does not have"),
             (FirstBoot(hostName: "a", nameServers: ["10.0.0"]), "The name server 10.0.0 for the first boot is not an IP address."),
         ])
     func checksAddresses(settings: FirstBoot, message: String) {

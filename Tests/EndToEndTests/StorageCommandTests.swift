@@ -174,7 +174,7 @@ struct StorageUsageTests {
         "wrong usage is answered with the right one, before the pool is asked",
         arguments: [
             ("vm create", "Enter a name for the new virtual machine"), ("vm create web01.cfg", "`ovm vm create -f web01.cfg`"),
-            ("vm create web01", "Add --memory"), ("vm create -f a.cfg --memory 1G", "Use either --file"),
+            ("vm create web01", "Add --memory"), ("vm create -f a.cfg --memory 1G", "--file cannot be combined"),
             ("vm create web01 --memory 1G --ip 10.0.0.7", "10.0.0.7/24"),
             ("vm create web01 --memory 1G --gateway 10.0.0.1", "--gateway needs --ip"), ("disk create data --size 40", "with its unit"),
             ("iso upload a.iso --no-wait", "--no-wait works only with"), ("iso upload a.iso --sha256 12", "64 hexadecimal digits"),

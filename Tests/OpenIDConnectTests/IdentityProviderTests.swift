@@ -188,7 +188,7 @@ struct IdentityProviderTests {
             Issue.record("the description was accepted")
             return
         }
-        #expect(cause.contains("reports a different `issuer`"))
+        #expect(cause.contains("`issuer` does not match sso.json"))
     }
 
     @Test("a device login waits for the person, then gives the identity")

@@ -183,7 +183,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let sender = await failure { try await scene.sending.network.openTransfer(there) }
             let receiver = await failure { try await scene.receiving.network.awaitTransfer(here) }
 
-            #expect(sender == "Server server2 ended the transfer. The preparations for the migration were not complete within 0 s.")
+            #expect(sender == "Server server2 aborted the transfer. The preparations for the migration were not complete within 0 s.")
             #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)
             #expect(await scene.receiving.awaitedTransfers == 0)
@@ -233,11 +233,11 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             far.close(TransferFailure("There is no memory."))
             var told: String?
             while told == nil { told = await failure { try await near.write([2]) } }
-            #expect(told == "Server server2 ended the transfer. There is no memory.")
+            #expect(told == "Server server2 aborted the transfer. There is no memory.")
 
             let second = try await scene.way(machine: 8)
             second.near.close(TransferFailure("The migration was cancelled."))
-            #expect(await failure { try await second.far.read() } == "Server server1 ended the transfer. The migration was cancelled.")
+            #expect(await failure { try await second.far.read() } == "Server server1 aborted the transfer. The migration was cancelled.")
 
             async let third = scene.receiving.network.awaitTransfer(try Scene.transfer(with: 1, machine: 9))
             let intruder = try await scene.answer(to: 1, machine: 9).end
@@ -283,7 +283,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             #expect(await reading.value != nil)
             var told: String?
             while told == nil { told = await failure { try await near.write([2]) } }
-            #expect(told == "Server server2 ended the transfer. The target server's agent is stopping.")
+            #expect(told == "Server server2 aborted the transfer. Its agent is stopping.")
         }
     }
 
@@ -293,7 +293,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let (near, far) = try await scene.way()
             let (end, frame) = try await scene.answer(to: 1)
 
-            #expect(frame == .transferEnd(TransferFailure("A migration can have only one connection, and this was the second.")))
+            #expect(frame == .transferEnd(TransferFailure("The source server opened a second connection for this migration.")))
             try await eventually("the connection stays open") { end.isClosed }
             try await near.write([5])
             #expect(try await far.read() == [5])
@@ -304,7 +304,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             try await eventually("no call") { await scene.receiving.waitingCalls == 1 }
             #expect(
                 try await scene.answer(to: 1, machine: 8).frame
-                    == .transferEnd(TransferFailure("A migration can have only one connection, and this was the second.")))
+                    == .transferEnd(TransferFailure("The source server opened a second connection for this migration.")))
             #expect(await scene.receiving.waitingCalls == 1)
         }
     }

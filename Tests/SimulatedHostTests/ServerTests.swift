@@ -132,7 +132,8 @@ struct ServerTests {
             #expect(
                 result
                     == .failed(
-                        cause: "The connection to the simulated host broke before the answer. The result of the operation is unknown."))
+                        cause: "The connection to the simulated host broke before the answer arrived. "
+                            + "The result of the operation is unknown."))
         }
     }
 

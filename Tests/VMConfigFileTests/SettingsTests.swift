@@ -108,7 +108,7 @@ struct SettingsTests {
             ("boot = 'xyz'", 2, 8, "The boot order \"xyz\" has letters other than c (disk), d (CD), n (network) and a (floppy)."),
             ("vif = 'bridge=b'", 2, 7, "The key `vif` should be a list. Its value is read as a list with one element."),
             ("root = 'r'; cmdline = 'c'", 2, 8, "The key `root` is ignored, because `cmdline` replaces it."),
-            ("type = 'hvm'; vcpus = 129", 2, 23, "Type hvm allows up to 128 virtual CPUs, not 129."),
+            ("type = 'hvm'; vcpus = 129", 2, 23, "A domain of type hvm can have up to 128 virtual CPUs, not 129."),
             (
                 "on_reboot = 'rename-restart'", 2, 13,
                 """

@@ -54,7 +54,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .otherKey:
             """
             The server does not have the expected key. \
-            Either it was removed or has rejoined the pool, or somebody is intercepting the connection. Use another server's address.
+            Either the server was removed or has rejoined the pool, or somebody is intercepting the connection. \
+            Use another server's address.
             """
         case .unknownServer(let identity):
             """
@@ -64,7 +65,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .authorityNotPresented:
             """
-            The server did not present the certificate authority from the join token. \
+            The server did not present the certificate authority that is named in the join token. \
             Either the pool has replaced its authority since the token was created, or somebody is intercepting the connection. \
             Create a new token on a server of the pool: `ovm pool token create`.
             """

@@ -42,7 +42,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .closedDuringHandshake:
             "The other side closed the connection during the TLS handshake. Check that its agent runs and that the port is right."
         case .truncated:
-            "The connection ended unexpectedly, so some data may be missing. Check that the other side is still running."
+            "The connection was cut off, so some data may be missing. Check that the other side is still running."
         case .protocolViolated(let queue):
             "Invalid TLS data arrived\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
         case .tooMuchBuffered(let limit):

@@ -29,7 +29,7 @@ package enum SimulatedHostError: Error, Hashable, Sendable {
         case .notOwned(let path):
             "\(path) belongs to another user. Run ovm as that user, or change the owner with `chown`."
         case .inUse(let folder):
-            "Another simulated host uses \(folder). Stop it first, or choose another data directory."
+            "Another simulated host uses \(folder). Stop that host first, or choose another data directory."
         case .badSettings(let path, let reason):
             "\(path) cannot be used, because \(reason). Correct the file, or delete it to use the defaults."
         case .system(let operation, let path, let code):

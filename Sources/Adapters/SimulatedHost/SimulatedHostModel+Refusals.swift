@@ -55,7 +55,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .notEnded(let number):
             "The memory of domain \(number) can be dumped only after a crash or shutdown, and before the domain is destroyed."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
-        case .suspendCutShort(let number): "The agent stopped during the suspend of domain \(number), so the guest was resumed."
+        case .suspendCutShort(let number): "The agent stopped while domain \(number) was being suspended, so the guest was resumed."
         case .noSuchImage(let path):
             "The image \(path) was deleted, perhaps by an earlier resume. Discard the saved memory: `ovm vm stop NAME --force`."
         case .anotherDomainCame: "The received domain is not the expected one."

@@ -184,7 +184,7 @@ extension LinkFailure {
     var operationCause: String {
         switch self {
         case .notSent(let reason): "The simulated host could not be reached, so nothing was done. \(reason)"
-        case .lost: "The connection to the simulated host broke before the answer. The result of the operation is unknown."
+        case .lost: "The connection to the simulated host broke before the answer arrived. The result of the operation is unknown."
         case .timedOut: "The simulated host did not answer in time. The result of the operation is unknown."
         case .nonsense: "The simulated host sent an invalid answer. The result of the operation is unknown."
         case .cancelled: "The agent cancelled its request to the simulated host. The result of the operation is unknown."

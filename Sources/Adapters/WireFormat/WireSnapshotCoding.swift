@@ -25,7 +25,8 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
             let wire = try WirePoolSnapshot(serializedBytes: data, options: PeerFrameCoding.decodingOptions)
             guard wire.version <= WireVersion.snapshot else {
                 throw WireError(
-                    "The snapshot has version \(wire.version), but this agent supports only \(WireVersion.snapshot).", isNewer: true)
+                    "The snapshot has version \(wire.version), but this agent supports only version \(WireVersion.snapshot).",
+                    isNewer: true)
             }
             if wire.holdsUnknownFields { throw WireError.unknownField }
             let state = try PoolState(restoring: wire.model())
@@ -50,7 +51,7 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         PoolStateDecodingError(
             message: """
                 The snapshot of the pool's state cannot be read. \(cause) Install the newest agent version, then start the agent again. \
-                If the error remains, remove this server from the pool. Then join the server again with an empty data directory.
+                If the error remains, remove this agent's server from the pool. Then join the server again with an empty data directory.
                 """
         )
     }

@@ -18,11 +18,11 @@ package struct DomainRestorer: Hashable, Sendable {
     /// The reason why a server may not open a session yet, and what to do.
     func obstacle(on server: ServerName) -> String {
         guard let switchOffCommand else {
-            return "The agent is waiting until the service \(name) has restored its domains."
+            return "The agent is waiting until the service \(name) has finished restoring domains."
         }
         return """
-            The service \(name) on server \(server) saves and restores domains outside the pool's control. After a reboot, a virtual \
-            machine could run twice. Run `\(switchOffCommand)` on that server.
+            The agent is waiting until the service \(name) is disabled. That service could start a second copy of a virtual machine \
+            at boot. Run `\(switchOffCommand)` on server \(server).
             """
     }
 }

@@ -121,7 +121,7 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The service \(restorer.name) is now enabled, and restores domains outside the pool's control. \
+                    The service \(restorer.name) has been enabled. \
                     If this server reboots with the service enabled, the server cannot return to the pool. \
                     Disable the service now: `\(command)`.
                     """))

@@ -123,7 +123,7 @@ extension VirtualMachine {
     private func whereabouts(on server: ServerView) -> String {
         if status == .error { return ". Its domain still exists on server \(server.name)" }
         guard status == .unknown else { return " on server \(server.name)" }
-        return ". Server \(server.name) is " + (server.isHeard ? "reachable, but has not reported on the machine yet" : "unreachable")
+        return ". Server \(server.name) is " + (server.isHeard ? "reachable, but has not reported the machine's status yet" : "unreachable")
     }
 
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {
@@ -137,7 +137,7 @@ extension VirtualMachine {
             return "\(verb.prefix(1).uppercased())\(verb.dropFirst()) the machine first: `ovm vm \(verb) \(name)`."
         }
         if status == .unknown, let server {
-            return server.isHeard ? "Check the machine's server first: `ovm server show \(server.name)`." : server.cureOfSilence
+            return server.isHeard ? "Check the server first: `ovm server show \(server.name)`." : server.cureOfSilence
         }
         if let task { return "Wait until the current operation is done: `ovm task watch \(task)`." }
         return "To see the allowed operations, run `ovm vm show \(name)`."

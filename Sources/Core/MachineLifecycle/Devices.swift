@@ -7,7 +7,7 @@ extension VirtualMachine {
         if case .resize? = placement?.order?.action {
             throw Refused(
                 .machineStateForbids,
-                "The memory or CPUs of virtual machine \(name) are being changed. \(adviceToWait), then change its devices.")
+                "The memory or CPUs of virtual machine \(name) are being changed. \(adviceToWait), then change the devices.")
         }
         try requireHardware(for: change.operation)
         var step = MachineStep(self, servers)

@@ -163,7 +163,7 @@ extension MachineStep {
         leave()
         if order == nil { endTask(.failed, cause: cause) }
         place(on: server, .restart, order)
-        let why = !isReboot && placement.end?.reason == .poweredOffItself ? " because of `on_poweroff` in its vm.cfg" : ""
+        let why = !isReboot && placement.end?.reason == .poweredOffItself ? " because of `on_poweroff` in the vm.cfg" : ""
         let sentence = "\(cause) Server \(server.name) is restarting the virtual machine\(why)."
         proceed(cause: sentence)
         explain(sentence)

@@ -185,7 +185,7 @@ package struct ServerView: Sendable {
     /// `silenceAndCure` for a text about an unmanaged domain on the server.
     package var silenceAndCureOfStray: String {
         mustJoinAgain
-            ? cureOfSilence : "The pool counts that domain as running for as long as server \(name) does not respond. \(cureOfSilence)"
+            ? cureOfSilence : "Server \(name) does not respond, so the pool assumes that the domain still runs. \(cureOfSilence)"
     }
 
     /// `cureOfSilence` for a task that the silence has interrupted.

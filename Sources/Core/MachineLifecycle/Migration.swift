@@ -21,7 +21,8 @@ extension VirtualMachine {
                 .machineStateForbids,
                 """
                 Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
-                `ovm vm show \(name)` lists the servers that must clean up, in the line "leftovers on". Start their agents, then try again.
+                Start the agents on the servers of those migrations, then try again. \
+                `ovm vm show \(name)` lists the servers as "leftovers on".
                 """)
         }
     }

@@ -63,7 +63,8 @@ extension VirtualMachine {
     package func leaveImage(_ event: String, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
-        step.forget(image, "The memory image was not deleted. Server \(servers[image.server].name) had to delete it, but \(event).")
+        step.forget(
+            image, "The memory image was not deleted. Server \(servers[image.server].name) was supposed to delete it, but \(event).")
         return step
     }
 
@@ -100,7 +101,7 @@ extension MachineStep {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
         guard server.isHeard else {
-            return forget(image, "The memory image was not deleted. Server \(server.name) had to delete it, but is unreachable.")
+            return forget(image, "The memory image was not deleted. Server \(server.name) was supposed to delete it, but is unreachable.")
         }
         explain("The machine was suspended and is now being stopped, so server \(server.name) is deleting its saved memory.")
     }

@@ -67,8 +67,9 @@ extension Server {
         return """
             Server \(name) is tied to the hardware \(bound), but this agent runs on \
             \(found.map { "the hardware \($0)" } ?? "hardware without a UUID"). \
-            If the system disk was copied or moved, use that disk only in the original server. If the mainboard was replaced, remove the \
-            server with `ovm server remove \(name)`, then join it again with an empty data directory.
+            If the system disk is a copy, do not use it. If the system disk was moved, put it back in the original server. \
+            If the mainboard was replaced, remove the server with `ovm server remove \(name)`, then join it again with an empty data \
+            directory.
             """
     }
 

@@ -28,7 +28,7 @@ extension PoolState {
             throw Refused(.invalidValue, "The configuration is longer than \(PoolLimits.configurationBytes) bytes. Make it shorter.")
         }
         try requireHostAccess(to: change.hostSettings, change.requirements.disks.added(to: machine.requirements.disks), entry)
-        try machine.requireDevicesAtRest("change its configuration")
+        try machine.requireDevicesAtRest("change the machine's configuration")
         guard machine.placement != nil || machine.image != nil else { return change.requirements }
         var kept = change.requirements
         kept.endActions = machine.requirements.endActions

@@ -43,7 +43,8 @@ extension PoolState {
         if !settings.isEmpty { sentences.append("These settings also need an administrator: \(Self.list(settings)).") }
         if !released.isEmpty { sentences.append("You can use disks in \(Self.list(released)).") }
         if !repositories.isEmpty { sentences.append("To get a new disk, run `ovm disk create`.") }
-        sentences.append("An administrator can make this change for you, or open a folder to users with `ovm pool set --release FOLDER`.")
+        sentences.append(
+            "An administrator can make this change for you, or can open a folder to users with `ovm pool set --release FOLDER`.")
         throw Refused(.administratorNeeded, sentences.joined(separator: " "))
     }
 

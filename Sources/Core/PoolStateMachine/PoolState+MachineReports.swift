@@ -77,8 +77,8 @@ extension PoolState {
             .serverInUse,
             """
             Server \(server.name) cannot be removed, because its local disk holds the memory image of the suspended virtual machine \
-            \(machine.name)\(held.count > 1 ? " (one of \(held.count) such machines)" : ""). \(resumption) \(machine.name), or discard its \
-            memory image: `ovm vm stop \(machine.name) --force`.
+            \(machine.name)\(held.count > 1 ? " (one of \(held.count) such machines)" : ""). \
+            \(resumption) \(machine.name), or discard the memory image: `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

@@ -13,8 +13,8 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            Account \(account.name) is in several groups: \(names(of: account.groups)). Choose the group that the new object \
-            will belong to, for example with `--group \(groups[first]?.name.text ?? "GROUP")`.
+            Account \(account.name) is in several groups: \(names(of: account.groups)). \
+            Choose one of these groups, for example with `--group \(groups[first]?.name.text ?? "GROUP")`.
             """)
     }
 

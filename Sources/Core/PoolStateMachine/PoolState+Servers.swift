@@ -271,7 +271,7 @@ extension PoolState {
         try requireNoMigrations(on: server)
         try requireNoJobs(on: server)
         guard activeServers.count > 1 else {
-            throw Refused(.serverInUse, "The pool's only server cannot be removed. First run `ovm pool join` on a new server.")
+            throw Refused(.serverInUse, "The last server of a pool cannot be removed. First run `ovm pool join` on a new server.")
         }
         // The pool does not wait for images that this server had to delete.
         leaveImages(to: id, "was removed from the pool", entry)
@@ -301,7 +301,7 @@ extension PoolState {
 
     mutating func createToken(_ token: JoinToken, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard PoolLimits.tokenLifetimeMilliseconds.contains(token.lifetimeMilliseconds) else {
-            throw Refused(.invalidValue, "A join token must be valid for 1 minute to 30 days. Choose a lifetime in this range.")
+            throw Refused(.invalidValue, "The join token's lifetime is out of range. Choose 1 minute to 30 days.")
         }
         guard !token.roles.isEmpty else { throw Refused(.invalidValue, "A join token needs a role. Choose `vm`, `utility` or both.") }
         for expired in tokens.values.filter({ $0.expiresAt <= poolTime }).map(\.id).sorted() where tokens.count >= PoolLimits.tokens {

@@ -84,7 +84,7 @@ extension PoolState {
         let path = path(of: volume)
         guard volumes.at(path) == nil else {
             throw Refused(
-                .volumeNameTaken, "Another disk or ISO file already uses the file \(PoolLimits.bounded(path)). Choose a different name.")
+                .volumeNameTaken, "Another disk or ISO file already has the path \(PoolLimits.bounded(path)). Choose a different name.")
         }
         guard !isAdopted, !machines.conflicting(with: MachineDisk(path, .write)).isEmpty else { return }
         throw Refused(

@@ -143,7 +143,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .noLog:
             "Add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on the virtual machine's server, then reboot that server."
         case .tooMany: "Close another console, or try again later."
-        case .notAllowed: "Use an account that may open this console."
+        case .notAllowed: "Log in again with an account that may open this console."
         case .lost: "Open the console again. If that fails, check the servers with `ovm server ls`."
         }
     }

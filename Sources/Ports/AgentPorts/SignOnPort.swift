@@ -128,13 +128,13 @@ package enum SignOnFailure: Error, Hashable, Sendable {
         }
     }
 
-    /// The advice, in one sentence.
+    /// The advice.
     package var cure: String {
         switch self {
         case .absent, .notConfigured: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
         case .unavailable: "Try again later, or log in with a password: `ovm login`."
         case .unsuitable: "Log in with a password (`ovm login`), or ask an administrator to check the identity provider's settings."
-        case .refused: "Log in again."
+        case .refused: "Log in again. If that fails, ask an administrator for help."
         case .tooMany: "Try again in a few seconds."
         }
     }

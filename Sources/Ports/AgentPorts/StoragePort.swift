@@ -107,7 +107,7 @@ package enum StorageError: Error, Hashable, Sendable {
             version on this server, then start the agent again.
             """
         case .inUse(let path):
-            "The pool database \(path) is in use by another process. Stop the agent that runs on this data directory first."
+            "The pool database \(path) is in use by another process. Stop the agent that already uses this data directory."
         case .cannotOpen(let path, let reason):
             "The pool database \(path) cannot be opened. \(reason) Try again after you have fixed this."
         }

@@ -85,8 +85,9 @@ package actor CertificateRenewal {
         log.log(
             level: isNearEnd ? .error : .warning,
             """
-            The certificate of this server, valid until \(lifetime.notAfter), could not be renewed. \(error.message) The agent tries again \
-            every hour. If the certificate expires, clients will reject this server.
+            The certificate of this server, valid until \(lifetime.notAfter), could not be renewed. \
+            \(error.message) The agent also retries by itself every hour. \
+            If the certificate expires, clients will reject this server.
             """)
     }
 

@@ -26,7 +26,7 @@ struct KnownProvider: Sendable {
         let document = try await get(ProviderDocument.self, place, client)
         guard let addresses = ProviderAddresses(document, issuer: issuer) else {
             throw .unsuitable(
-                cause: "The identity provider reports a different `issuer` than sso.json, or one of its addresses does not use HTTPS.")
+                cause: "The identity provider's `issuer` does not match sso.json, or one of the provider's addresses does not use HTTPS.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable
         return KnownProvider(settings: settings, addresses: addresses, keys: keys, readAt: now, client: client)
@@ -106,7 +106,7 @@ struct KnownProvider: Sendable {
         }
         // An error of OAuth has a document. RFC 6749 §5.2 names the statuses 400 and 401, but Glewlwyd answers with 403.
         guard [200, 400, 401, 403].contains(answer.status) else {
-            throw .unavailable(cause: "The identity provider answered with HTTP status \(answer.status) at \(address.server).")
+            throw .unavailable(cause: "The identity provider at \(address.server) answered with HTTP status \(answer.status).")
         }
         do {
             return try APIJSON.decode(type, from: answer.body)

@@ -112,7 +112,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
         guard !isEnding else { return }
         isEnding = true
         question?.opened.fail(
-            cause ?? ConsoleFailure.lost(cause: "The virtual machine's server ended the console session before it began."))
+            cause ?? ConsoleFailure.lost(cause: "The virtual machine's server did not open the console."))
         question = nil
         context.fireUserInboundEventTriggered(ConsoleEnded(cause))
         context.close(promise: nil)

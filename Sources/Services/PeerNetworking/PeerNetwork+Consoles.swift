@@ -15,7 +15,7 @@ extension PeerNetwork: ConsoleGateway {
             throw .lost(cause: "This agent does not know the address of server number \(server), which runs the virtual machine.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw .lost(cause: "Server \(peer.name) has the invalid address \(peer.address). The form must be HOST:PORT.")
+            throw .lost(cause: "Server \(peer.name) has the invalid address \(peer.address). Use HOST:PORT, with a port from 1 to 65535.")
         }
         let loop = configuration.consoleLoops.next()
         let call = PeerConsoleCall(

@@ -44,7 +44,8 @@ extension PeerNetwork: TransferPort {
             throw TransferFailure("The source server does not know the address of the target server. Check `ovm server ls`.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw TransferFailure("Server \(peer.name) has the invalid address \(peer.address). The form must be HOST:PORT.")
+            throw TransferFailure(
+                "Server \(peer.name) has the invalid address \(peer.address). Use HOST:PORT, with a port from 1 to 65535.")
         }
         guard board.sending < configuration.limits.transfers else {
             throw TransferFailure(
@@ -198,7 +199,7 @@ extension PeerNetwork: TransferPort {
             return refuse(id, stream, "The limit of \(configuration.limits.transfers) incoming migrations was reached.")
         }
         guard !others.contains(where: { $0.transfer == attempt && $0.server == server }) else {
-            return refuse(id, stream, "A migration can have only one connection, and this was the second.")
+            return refuse(id, stream, "The source server opened a second connection for this migration.")
         }
         if let awaited = board.awaited[attempt] {
             guard awaited.peer == server else { return refuse(id, stream, Self.notThePeer) }

@@ -81,7 +81,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         switch event {
         case let handshake as TLSHandshakeCompleted:
             guard let question else { return }
-            guard question.isExpected(handshake.peer) else { return fail("\(other) was expected, but another server answered.") }
+            guard question.isExpected(handshake.peer) else { return fail("Another server answered instead of \(lower(other)).") }
             send(.transferCall(question.call))
         case ChannelEvent.inputClosed:
             conclude(.failure(broken))
@@ -146,7 +146,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         case .transferEnd(nil) where isSender ? finisher != nil : end == nil: conclude(.success(()))
         case .transferEnd(nil): fail("\(other) ended the transfer before everything was sent.")
         case .transferEnd(let failure?):
-            conclude(.failure(TransferFailure("\(other) ended the transfer. \(failure.cause)")))
+            conclude(.failure(TransferFailure("\(other) aborted the transfer. \(failure.cause)")))
             shut(nil)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .consoleEnd, .transferCall, .transferAccepted,
             .transferBytes:
@@ -209,7 +209,8 @@ final class PeerTransferHandler: ChannelDuplexHandler {
     func close(_ failure: TransferFailure?) {
         guard !isClosing else { return }
         spoil(failure ?? over)
-        shut(failure)
+        // The other end names this server before the cause.
+        shut(failure == stopping ? TransferFailure("Its agent is stopping.") : failure)
     }
 
     /// Closes the channel. Bytes that have arrived completely can still be read.

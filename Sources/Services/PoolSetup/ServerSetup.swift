@@ -53,8 +53,8 @@ package struct ServerSetup: Sendable {
     private static func address(_ text: String, option: String) throws(SetupError) -> NetworkAddress {
         guard let address = NetworkAddress(text) else {
             throw .invalid(
-                cause: "The address \"\(text.prefix(80))\" does not have the form HOST:PORT.",
-                cure: "Set \(option) to an address and port that other servers can reach.")
+                cause: "The address \"\(text.prefix(80))\" is not valid.",
+                cure: "Set \(option) to a HOST:PORT that other servers can reach. The port must be from 1 to 65535.")
         }
         return address
     }

@@ -73,7 +73,7 @@ struct FirstBootDocuments {
             if let gateway = settings.gateway {
                 guard Self.family(of: gateway) == family else {
                     throw refusal(
-                        "The gateway \(PlainText.shown(gateway)) for the first boot does not match the address \(address)",
+                        "The gateway \(PlainText.shown(gateway)) for the first boot does not have the same IP version as \(address)",
                         "Enter two IPv4 addresses, or two IPv6 addresses.")
                 }
                 routes = [.init(to: family == AF_INET ? "0.0.0.0/0" : "::/0", via: gateway)]

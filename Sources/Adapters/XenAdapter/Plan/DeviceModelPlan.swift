@@ -18,8 +18,8 @@ package struct DeviceModelPlan: Hashable, Sendable {
         keys.warn(
             "disk", element: index,
             """
-            The device model (QEMU) runs as root, without restrictions. The disk \(disks[index].device) uses the backend qdisk, which \
-            needs root. Shared disks, network disks and all formats except raw use that backend.
+            The device model (QEMU) runs as root, without restrictions, because the disk \(disks[index].device) uses the backend qdisk, \
+            which needs root. Shared disks, network disks and all formats except raw use that backend.
             """)
     }
 }

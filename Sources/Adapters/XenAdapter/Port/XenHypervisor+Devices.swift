@@ -55,8 +55,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The device model (QEMU) runs with restricted privileges and cannot serve this disk. Stop the virtual machine, then \
-                    attach the disk.
+                    The device model (QEMU) runs with restricted privileges and cannot open this disk while the guest runs. \
+                    Stop the virtual machine, then attach the disk.
                     """)
         }
         // Record the disk before the guest can write to it.

@@ -93,8 +93,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause) If the image is lost, run `ovm vm stop \(image.machineName) --force`, then \
-                    start the machine. The guest loses its unsaved data.
+                    The memory image \(file.path) \(cause) If you cannot recover the image, run \
+                    `ovm vm stop \(image.machineName) --force`, then start the machine. The guest loses its unsaved data.
                     """)
         }
         defer { close(descriptor) }

@@ -166,8 +166,8 @@ extension XenHypervisor {
                 throw XenFailure(
                     what,
                     reason: """
-                        The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. Free some memory on that \
-                        server, or choose another server.
+                        The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. \
+                        Free some memory on the server, or choose another server.
                         """)
             }
             usleep(200_000)

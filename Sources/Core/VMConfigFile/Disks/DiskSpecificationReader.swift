@@ -119,7 +119,7 @@ struct DiskSpecificationReader {
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else if isFree(.virtualDevice) && Self.looksLikeDevice(value) {
-                note("The disk has no format, so ovm assumes `raw`. If you also use xl, add the format, as in /OVS/a.img,raw,xvda,w.")
+                note("The disk's format is not set, so ovm assumes `raw`. If you also use xl, add the format, as in /OVS/a.img,raw,xvda,w.")
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else {
@@ -198,7 +198,7 @@ extension DiskSpecificationReader {
             throw refusal(cause: "The disk's path contains a control character.", cure: "Remove that character.")
         }
         if disk.target.isEmpty && !disk.isCDROM {
-            note("The disk \(disk.virtualDevice) has no target, so it is read as an empty CD drive. Write devtype=cdrom, or add a target.")
+            note("The disk \(disk.virtualDevice) has no target, so ovm assumes an empty CD drive. Write devtype=cdrom, or add a target.")
             disk.isCDROM = true
         }
         guard disk.isCDROM, disk.access != .read else { return }

@@ -118,7 +118,7 @@ extension DomainSettings {
         guard !disks.contains(where: { $0.virtualDevice == disk.virtualDevice }) else {
             throw DeviceEditRefusal(
                 kind: .taken, cause: "Disk \(disk.virtualDevice) already exists.",
-                cure: "Choose another device, or detach that disk first.")
+                cure: "Choose another device name, or detach that disk first.")
         }
         disks.append(disk)
         return (disk.virtualDevice, disk.canonicalText(for: .pool))

@@ -32,7 +32,10 @@ extension DomainInterpreter {
         }
         if let highest = maximum ?? online, highest.value > ConfigurationLimits.hardwareVirtualCPUs, domainType != .paravirtualized {
             warnings.add(
-                "Type \(domainType.rawValue) allows up to \(ConfigurationLimits.hardwareVirtualCPUs) virtual CPUs, not \(highest.value).",
+                """
+                A domain of type \(domainType.rawValue) can have up to \(ConfigurationLimits.hardwareVirtualCPUs) virtual CPUs, \
+                not \(highest.value).
+                """,
                 at: highest.position)
         }
         return Amount(start: start, maximum: maximum?.value ?? start)

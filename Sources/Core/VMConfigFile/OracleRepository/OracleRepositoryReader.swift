@@ -87,7 +87,11 @@ struct OracleRepositoryReader {
         settings.uuid = uuid
         if kind != .seeds, let other = folderByUUID.updateValue(folder, forKey: uuid) {
             return report(
-                path, "\(path) has the same UUID as \(other). Delete the `uuid` line in the copy, then adopt the repository again.")
+                path,
+                """
+                \(path) has the same UUID as \(other). One of them is probably a copy. \
+                Delete the `uuid` line in the copy, then adopt the repository again.
+                """)
         }
         let known = kind == .seeds ? template(with: settings.disks) : present.machines[uuid]
         let name =

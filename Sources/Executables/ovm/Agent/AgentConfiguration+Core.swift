@@ -36,7 +36,10 @@ extension NetworkAddress {
     static func required(_ text: String) throws(AgentHalt) -> NetworkAddress {
         guard let address = NetworkAddress(text) else {
             throw AgentHalt(
-                message: "The address \(text.prefix(80)) in agent.json must have the form HOST:PORT. Correct it, then restart the agent.")
+                message: """
+                    The address \(text.prefix(80)) in agent.json must have the form HOST:PORT, with a port from 1 to 65535. \
+                    Correct the address, then restart the agent.
+                    """)
         }
         return address
     }

@@ -147,7 +147,7 @@ struct AgentProcess {
     private func countRuns() async {
         await RunCounter(of: directory).keepCounting { error in
             log.error(
-                "The agent cannot update the run counter, which detects a data directory restored from an old copy. \(error.message)")
+                "The agent cannot update the run counter, which is a safeguard against old copies of the data directory. \(error.message)")
         }
     }
 

@@ -72,7 +72,7 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
             The command creates the pool's database, its certificate authority, a certificate for this server and the first administrator \
             account. Then it starts the agent.
 
-            The command also disables the xendomains service. That service would start virtual machines at boot, outside the pool's control.
+            The command also disables the xendomains service. Otherwise that service would start virtual machines by itself at boot.
 
             The command first checks this server, for example that Xen is running. If a check fails, nothing is changed.
 

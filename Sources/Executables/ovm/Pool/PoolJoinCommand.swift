@@ -18,7 +18,7 @@ struct PoolJoinCommand: AsyncParsableCommand {
             The command warns you if this server's CPU differs from the CPUs of the other servers. Live migration between different CPUs \
             may not be possible.
 
-            The command also disables the xendomains service. That service would start virtual machines at boot, outside the pool's control.
+            The command also disables the xendomains service. Otherwise that service would start virtual machines by itself at boot.
 
               ovm pool join
               ovm pool join --token-file /root/token --address ovs2:8899 --query ovs2:4443
@@ -37,7 +37,7 @@ struct PoolJoinCommand: AsyncParsableCommand {
     var dryRun = false
 
     func validate() throws {
-        if token != nil, tokenFile != nil { throw ValidationError("Use either the token or --token-file, not both.") }
+        if token != nil, tokenFile != nil { throw ValidationError("Enter the token either as an argument or with --token-file, not both.") }
     }
 
     func run() async throws {

@@ -5,7 +5,8 @@ package enum ExplanationText {
     package static func text(of explanation: ExplanationDocument) -> TextTable {
         var table = table(of: explanation.servers, chosen: explanation.chosen)
         if let obstacle = explanation.obstacle {
-            table.note = "\(obstacle) The table shows the choice of a server as if \(explanation.machine) were off and could start."
+            table.note =
+                "\(obstacle) The table shows which server the pool would choose if \(explanation.machine) were off and could start."
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, because no server can run it."
             table.note = "\(explanation.machine) \(verdict)"

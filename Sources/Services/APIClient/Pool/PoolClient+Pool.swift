@@ -44,7 +44,7 @@ extension PoolClient {
         guard !authority.isBeingReplaced else {
             throw .taskFailed(
                 cause: """
-                    The pool is still replacing its certificate authority after 30 s. Run `ovm server ls` to check that a majority of the \
+                    After 30 s, the pool is still replacing its certificate authority. Run `ovm server ls` to check that a majority of the \
                     servers is reachable. To see whether the replacement has finished, run `ovm pool authority show`.
                     """)
         }

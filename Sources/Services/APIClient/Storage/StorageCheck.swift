@@ -68,7 +68,8 @@ extension RepositoryText {
         blocks.append(sentence(strangers: strangers, repositories: check.repositories.count))
         for repository in check.repositories where !repository.missing.isEmpty {
             let names = TextTable.printable(repository.missing.joined(separator: ", "))
-            blocks.append("Repository \"\(repository.name)\" is missing these disks or ISO files: \(names). Restore them from a backup.\n")
+            blocks.append(
+                "These disks or ISO files are missing from repository \"\(repository.name)\": \(names). Restore them from a backup.\n")
         }
         return TextBlocks(blocks)
     }
@@ -76,6 +77,6 @@ extension RepositoryText {
     private static func sentence(strangers: Int, repositories: Int) -> String {
         guard strangers > 0 else { return "No unknown files were found.\n" }
         let count = strangers == 1 ? "1 file belongs" : "\(strangers) files belong"
-        return "\(count) to no known disk or image. The pool never deletes such files. If nobody needs them, delete them on a server.\n"
+        return "\(count) to no known disk or image. The pool never deletes such files. If nobody needs them, delete them by hand.\n"
     }
 }

@@ -142,7 +142,7 @@ extension PoolAPI {
         .forbidden, cause: "Your current password is wrong.",
         cure: "Try again, or ask an administrator for a new password: `ovm account password NAME`.")
     static let noSession = APIRefusal(
-        .conflict, cause: "You have no login session to log out of. You are using an account token or a certificate.",
+        .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
         cure: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
 
     static func locked(_ name: String) -> APIRefusal {

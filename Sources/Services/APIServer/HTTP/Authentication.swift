@@ -36,7 +36,7 @@ extension PoolState {
         case .nothing:
             throw APIRefusal(
                 .unauthenticated, cause: "The request has no credential.",
-                cure: "Send Authorization: Bearer TOKEN, or connect with a certificate that the pool knows.")
+                cure: "Send the header `Authorization: Bearer TOKEN`, or connect with a certificate that the pool knows.")
         case .bearer(let secret):
             guard let known = account(withToken: secret), !known.token.hasExpired(at: max(poolTime, now)) else {
                 throw APIRefusal(
@@ -92,7 +92,7 @@ extension ShownCredential {
         let parts = authorization.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: true)
         guard parts.count == 2, parts[0].lowercased() == "bearer" else {
             throw APIRefusal(
-                .unauthenticated, cause: "The Authorization header has no bearer token.", cure: "Send Authorization: Bearer TOKEN.")
+                .unauthenticated, cause: "The Authorization header has no bearer token.", cure: "Send `Authorization: Bearer TOKEN`.")
         }
         self = .bearer(SHA256Digest(of: Array(parts[1].drop { $0 == " " }.utf8)))
     }

@@ -59,7 +59,7 @@ extension PoolAPI {
 
     static func withoutUsage(of server: String) -> APIRefusal {
         var refusal = APIRefusal(
-            .notReady, cause: "Server \(server) does not answer, and no other server has its usage data.",
+            .notReady, cause: "Server \(server) does not answer, and no other server has the requested usage data.",
             cure: "Check the agent on \(server): `systemctl status ovm-agent`. Then try again.")
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
         return refusal

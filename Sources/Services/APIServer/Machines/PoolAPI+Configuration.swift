@@ -118,7 +118,7 @@ extension PoolAPI {
         guard let uuid = settings.uuid, uuid != machine.uuid.description else { return }
         throw APIRefusal(
             .badConfiguration, cause: "You cannot change `uuid` in the vm.cfg of an existing virtual machine.",
-            cure: "Write uuid = \"\(machine.uuid)\", or delete the line.")
+            cure: "Keep uuid = \"\(machine.uuid)\", or delete the line.")
     }
 
     private static func checkMaximum(_ wanted: ChangeMachineRequest, of machine: VirtualMachine) throws(APIRefusal) {

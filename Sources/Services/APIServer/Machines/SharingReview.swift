@@ -20,7 +20,7 @@ extension PoolView {
     private func warnings(for disk: MachineDisk, of machine: VirtualMachine, after former: some Sequence<MachineDisk>) -> [String] {
         let path = StoragePath.normalized(disk.path)
         if former.contains(where: { StoragePath.normalized($0.path) == path && !$0.access.allows(disk.access) }) {
-            return ["The disk \(disk.path) is listed twice. The guest would damage its own data. Remove one of the two entries."]
+            return ["The disk \(disk.path) is listed twice, so the guest could damage its own data. Remove one of the two entries."]
         }
         guard let other = sharer(of: disk, with: machine) else { return [] }
         return [

@@ -52,7 +52,7 @@ extension PoolAPI {
         let subject = APIRefusal.shown(person.identity.subject)
         return APIRefusal(
             .forbidden, cause: "No account of this pool is linked to your single sign-on identity (subject \(subject)).",
-            cure: "Send this subject to an administrator, who can link your account: `ovm account set NAME --sso SUBJECT`.")
+            cure: "Send this message to an administrator, who can link your account: `ovm account set NAME --sso SUBJECT`.")
     }
 
     /// Writes a command that the directory has decided. The agent is responsible for it, because the person may not change accounts.

@@ -136,7 +136,7 @@ struct MachineDraft: Sendable {
     private func freeDevice() throws(APIRefusal) -> String {
         guard let device = settings.freeDisk else {
             throw APIRefusal(
-                .badRequest, cause: "The new virtual machine would have more than 15 disks. CD drives and a template's disks count too.",
+                .badRequest, cause: "A new virtual machine can have at most 15 disks, including CD drives and template disks.",
                 cure: "Request fewer disks.")
         }
         return device
@@ -197,7 +197,8 @@ private struct VolumeNames: Sendable {
         }
         throw APIRefusal(
             .conflict,
-            cause: "The pool found no free name for the new disk. It tried \"\(beginning)-\(word)1\" and the following numbers.",
+            cause: "The pool found no free name for the new disk. "
+                + "It tried \"\(beginning)-\(word)1\", \"\(beginning)-\(word)2\" and so on.",
             cure: "List the disks with `ovm disk ls`, and delete those that you no longer need.")
     }
 }

@@ -109,7 +109,7 @@ package final class DemoPool {
             try await Task.sleep(for: .milliseconds(20))
         }
         let detail = last.isEmpty ? "" : " The demo's last request to the pool failed with this error:\n  \(last)"
-        throw DemoError("The demo waited too long for \(what). Look at the agents' logs in \(settings.folder).\(detail)")
+        throw DemoError("The demo timed out waiting for \(what). Look at the agents' logs in \(settings.folder).\(detail)")
     }
 
     func makeClient() throws {

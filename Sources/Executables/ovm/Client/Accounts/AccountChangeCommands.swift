@@ -21,8 +21,8 @@ struct AccountSetCommand: AsyncParsableCommand {
             If you make several changes and the command fails, some changes may still have been applied. Check the result with `ovm \
             account show NAME`.
 
-            --sso needs the person's single sign-on ID. To get the ID, ask the person to try `ovm login --sso`. The login will fail, \
-            and its error message shows the ID after the word 'subject'.
+            --sso lets a person log in with single sign-on. To get the person's ID, ask them to try `ovm login --sso`. \
+            The login will fail, and its error message shows the ID after the word 'subject'.
 
               ovm account set anna --role manager
               ovm account set anna --add-group billing --remove-group shop

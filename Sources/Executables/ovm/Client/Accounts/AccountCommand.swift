@@ -74,10 +74,12 @@ struct AccountCommand: AsyncParsableCommand {
                 Without --password, the command prints a token. The token is secret and is shown only once.
 
                 With --pool-file, the command writes the token to a new pool file instead of printing it. A pool file contains everything \
-                that `ovm` needs to connect to the pool. Have the user save the file as ~/.config/ovm/pool.json, then delete your copy.
+                that `ovm` needs to connect to the pool. Give the file to the user, and delete your copy. \
+                The user must save it as ~/.config/ovm/pool.json.
 
-                An account with the role viewer sees the whole pool by default. With --group, a viewer sees only the objects of those \
-                groups. You can change this later with `ovm account set --sees`.
+                An account with the role viewer sees the whole pool by default. \
+                If you add --group, the account sees only the objects of its groups. \
+                You can change this later with `ovm account set --sees`.
 
                   ovm account create anna --role user --group shop --password
                   ovm account create backup --role user --expires 90d --pool-file backup.json
@@ -154,8 +156,7 @@ struct AccountCommand: AsyncParsableCommand {
                 guard target.poolFile == nil else {
                     throw ValidationError(
                         """
-                        This command replaces your own token, so the new token must go into \(store.path). Omit --pool-file, or name \
-                        someone else's account.
+                        This command replaces your own token, so the new token must go into \(store.path). Omit --pool-file.
                         """)
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)

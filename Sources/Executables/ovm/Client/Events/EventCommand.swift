@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "Old tag changes may be missing from this list. The pool has deleted its tag events up to index \(index).\n")
+                        "This list may be incomplete, because the pool has deleted its tag events up to index \(index).\n")
                 }
             }
         }

@@ -28,7 +28,7 @@ extension MachineSelector {
     func some(_ client: PoolClient) async throws -> [String] {
         let found = try await resolve(client)
         guard found.isEmpty else { return found }
-        Console.complain("No virtual machine matches. List them with `ovm vm ls`, and their tags with `ovm vm tag ls NAME`.")
+        Console.complain("No virtual machine matches. List the machines with `ovm vm ls`, and their tags with `ovm vm tag ls NAME`.")
         throw ExitCode(1)
     }
 }

@@ -59,7 +59,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
         }
         guard file == nil else {
             guard parts.isEmpty && boot.isEmpty else {
-                throw ValidationError("Use either --file or options such as --memory, --disk and --template, not both.")
+                throw ValidationError("--file cannot be combined with options such as --memory, --disk or --template.")
             }
             return
         }
@@ -156,8 +156,7 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             you run the two guests on the same network.
 
             If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. With any of these options, the clone gets \
-            a new host name and a new address. The host name is the clone's name. The address comes from --ip, or by DHCP if you omit \
-            --ip.
+            a new host name and a new IP address. The host name is the clone's name. Without --ip, the address comes from DHCP.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start

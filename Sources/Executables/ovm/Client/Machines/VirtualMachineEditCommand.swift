@@ -12,8 +12,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
             The command opens the vm.cfg in your editor ($VISUAL, $EDITOR or vi). Save the file and close the editor to apply your \
             changes. While the virtual machine runs, you can change only on_crash, on_reboot, on_poweroff and the description.
 
-            If the pool refuses your edits, the command saves them in a file and tells you how to continue. The pool also refuses your \
-            edits if somebody else has changed the vm.cfg while you were editing.
+            The pool may refuse your edits, for example if somebody else changed the vm.cfg while you were editing. \
+            The command then saves your edits in a file and tells you how to continue.
 
               ovm vm edit web01
               EDITOR=nano ovm vm edit web01 --reason "new network"
@@ -23,13 +23,13 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @Option(
         name: .shortAndLong,
-        help: ArgumentHelp("Continue an earlier edit that was refused, from its saved file. Needs --based-on.", valueName: "file"),
+        help: ArgumentHelp("Continue with the edits that were saved in this file. Needs --based-on.", valueName: "file"),
         completion: .file(extensions: ["cfg"]))
     var file: String?
     @Option(
         help: ArgumentHelp(
-            "The version of the vm.cfg when that earlier edit began. The refusal printed this version.",
-            discussion: "If the vm.cfg has changed since then, the pool refuses your edits.", valueName: "version"))
+            "With -f: the version of the vm.cfg that you edited. The command printed the version when it saved your edits.",
+            discussion: "If the pool has a newer version, it refuses your edits.", valueName: "version"))
     var basedOn: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 
@@ -92,7 +92,7 @@ private struct Draft {
         Console.complain(
             """
             Somebody else changed the vm.cfg of \(machine) while you were editing, so your edits were not applied. Your edits are saved \
-            in \(path). Run `ovm vm edit \(machine)` again, and copy them from that file.
+            in \(path). Run `ovm vm edit \(machine)` again, and copy your edits from that file.
             """)
         return ExitCode(1)
     }

@@ -14,8 +14,9 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
             The last example migrates all running virtual machines of the server alpha.
 
-            The virtual machine normally keeps running. If Xen cannot migrate this type of guest live, the command warns you and pauses \
-            the guest during the migration. A virtual machine never runs on two servers at once, even if a server or an agent fails.
+            The virtual machine normally keeps running. However, some types of guest do not support live migration. \
+            For these types, the command warns you and pauses the guest during the migration. \
+            A virtual machine never runs on two servers at once, even if a server or an agent fails.
 
             To cancel a migration, use `ovm task cancel`. This no longer works once the target server has taken over.
             """)

@@ -39,14 +39,14 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
             By default, only administrators can attach disks from outside the pool's repositories. After `--release /OVS/users`, accounts \
-            with the role 'user' or 'manager' can also attach the files in that folder. They can then read and overwrite these files, so \
-            keep nothing else there.
+            with the role 'user' or 'manager' can also attach the files in that folder. \
+            They can then read and overwrite these files, so keep only their disks there.
 
             --unrelease undoes a --release. Disks that are already attached stay attached.
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            Use --correct-time if `ovm pool status` shows a time that is ahead of the real time. Wrong server clocks can cause this. \
+            Use --correct-time if `ovm pool status` shows a time that is ahead of the real time. \
             First synchronize all server clocks, and wait 30 seconds. Then log in with an account that has no expiry date, and run:
 
               ovm pool set --correct-time

@@ -43,7 +43,7 @@ struct StorageCommand: AsyncParsableCommand {
         func validate() throws {
             guard !path.hasPrefix("/") else { return }
             guard path.split(separator: "/", omittingEmptySubsequences: false).count == 2 else {
-                throw ValidationError("Enter the absolute path of a folder, such as /OVS, or an LVM thin pool, such as vg0/thin.")
+                throw ValidationError("Enter a folder's absolute path (such as /OVS) or an LVM thin pool (such as vg0/thin).")
             }
         }
 

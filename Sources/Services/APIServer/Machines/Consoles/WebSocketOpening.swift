@@ -20,7 +20,7 @@ struct WebSocketOpening: Hashable, Sendable {
         // A browser sends its certificate by itself. So a page from another origin could open a console without the consent of the user.
         if let origin = request.foreignOrigin {
             throw APIRefusal(
-                .forbidden, cause: "Web pages from \(APIRefusal.shown(origin)) may not open consoles of this pool.",
+                .forbidden, cause: "Web pages from \(APIRefusal.shown(origin)) are not allowed to open consoles of this pool.",
                 cure: "Open the console in the web UI of this server.")
         }
         let offered = Self.names(headers["sec-websocket-protocol"])
