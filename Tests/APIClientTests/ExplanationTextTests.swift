@@ -29,7 +29,7 @@ struct ExplanationTextTests {
         let lost = ExplanationText.text(of: explanation).note
 
         #expect(free == "web01 would start on beta.")
-        #expect(lost == "It is Unknown. Wait. The table shows which server the pool would choose if web01 were off and could start.")
+        #expect(lost == "It is Unknown. Wait. The table compares the servers for a later start of web01.")
         #expect(explanation.names.isEmpty)
     }
 

@@ -135,7 +135,7 @@ struct DigestTests {
         }
 
         #expect(scene.halts.count == 1)
-        #expect(scene.halts.first?.contains("Neither server agrees with a majority") == true)
+        #expect(scene.halts.first?.contains("The pool cannot tell which data is correct") == true)
     }
 
     @Test("a master halts if a majority has another state, but not if one voter has")

@@ -83,7 +83,7 @@ struct RunCounterTests {
                 Self.refusal(of: directory)
                     == .refused(
                         operation: "use the counter file", path: "\(directory.runsFolder)/runs",
-                        reason: "it is damaged. The file must contain one number"))
+                        reason: "it is damaged"))
         }
     }
 }

@@ -54,7 +54,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .otherKey:
             """
             The server does not have the expected key. \
-            Either the server was removed or has rejoined the pool, or somebody is intercepting the connection. \
+            The server may have left or rejoined the pool. It is also possible that somebody is intercepting the connection. \
             Use another server's address.
             """
         case .unknownServer(let identity):

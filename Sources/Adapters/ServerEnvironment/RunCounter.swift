@@ -70,7 +70,7 @@ package struct RunCounter: Hashable, Sendable {
         guard FileManager.default.fileExists(atPath: file) else { return 0 }
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
-            throw .refused(operation: "use the counter file", path: file, reason: "it is damaged. The file must contain one number")
+            throw .refused(operation: "use the counter file", path: file, reason: "it is damaged")
         }
         return number
     }

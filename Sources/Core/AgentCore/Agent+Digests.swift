@@ -67,7 +67,7 @@ extension Agent {
             return halt(
                 """
                 The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
-                \(index). Neither server agrees with a majority of the voting servers. Copy both data directories for analysis. Then run \
+                \(index). The pool cannot tell which data is correct. Copy both data directories for analysis. Then run \
                 `ovm server remove \(name)` on another server, and join \(name) again with an empty data directory (`ovm pool join`).
                 """, &effects)
         }

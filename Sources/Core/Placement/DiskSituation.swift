@@ -173,8 +173,7 @@ extension PlacementRefusal {
         case .storageNotMounted(let root):
             return """
                 Mount \(root), or wait until that storage responds. The pool will then start the machine automatically. \
-                If \(root) is no longer shared storage, cancel the automatic start with `ovm vm stop \(machine)`, then run `ovm vm start \
-                \(machine)`.
+                Only this automatic start waits for the mount. To cancel the automatic start, run `ovm vm stop \(machine)`.
                 """
         default: return nil
         }

@@ -44,7 +44,7 @@ extension PoolState {
         if !released.isEmpty { sentences.append("You can use disks in \(Self.list(released)).") }
         if !repositories.isEmpty { sentences.append("To get a new disk, run `ovm disk create`.") }
         sentences.append(
-            "An administrator can make this change for you, or can open a folder to users with `ovm pool set --release FOLDER`.")
+            "To use your own path, ask an administrator to attach the disk, or to run `ovm pool set --release FOLDER`.")
         throw Refused(.administratorNeeded, sentences.joined(separator: " "))
     }
 

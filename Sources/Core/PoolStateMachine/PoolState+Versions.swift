@@ -33,7 +33,7 @@ extension PoolState {
         guard let version else {
             throw Refused(
                 .changedMeanwhile,
-                "The object that you want to change may have been deleted. If it still exists, repeat the request without If-Match.")
+                "The object was probably deleted after you read it. Check whether it still exists.")
         }
         throw Refused(
             .changedMeanwhile,

@@ -6,7 +6,7 @@ package enum ExplanationText {
         var table = table(of: explanation.servers, chosen: explanation.chosen)
         if let obstacle = explanation.obstacle {
             table.note =
-                "\(obstacle) The table shows which server the pool would choose if \(explanation.machine) were off and could start."
+                "\(obstacle) The table compares the servers for a later start of \(explanation.machine)."
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, because no server can run it."
             table.note = "\(explanation.machine) \(verdict)"

@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "This list may be incomplete, because the pool has deleted its tag events up to index \(index).\n")
+                        "Old changes of tags are no longer stored (INDEX \(index) and lower). Other events are not affected.\n")
                 }
             }
         }
