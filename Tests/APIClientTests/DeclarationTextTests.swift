@@ -37,7 +37,7 @@ struct DeclarationTextTests {
     func showsWhatIsMissing() {
         let text = DeclarationText.facts(about: Self.server("blocked"), lastSign: nil)
 
-        #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The pool's history has no sign of life"))
+        #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The pool's stored events do not show when"))
         #expect(
             text == """
                 Server charlie is probably on, because its agent was able to send a report. See `ovm server show charlie`.

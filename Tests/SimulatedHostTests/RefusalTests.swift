@@ -48,7 +48,7 @@ struct RefusalTests {
 
         #expect(type == .failed(cause: "The hypervisor cannot run domains of the type hvm."))
         #expect(bridge == .failed(cause: "The bridge xenbr7 does not exist."))
-        #expect(disk == .failed(cause: "The disk /OVSX/system.img is not in any storage root of this server."))
+        #expect(disk == .failed(cause: "The disk /OVSX/system.img is outside the folders that this server allows for disks."))
         #expect(scene.model.domainReports.isEmpty)
     }
 

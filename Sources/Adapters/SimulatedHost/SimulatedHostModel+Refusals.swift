@@ -42,7 +42,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .noProcessor: "The domain is configured with no virtual CPU."
         case .unsupportedType(let type): "The hypervisor cannot run domains of the type \(type.rawValue)."
         case .noSuchBridge(let bridge): "The bridge \(bridge) does not exist."
-        case .noSuchDisk(let path): "The disk \(path) is not in any storage root of this server."
+        case .noSuchDisk(let path): "The disk \(path) is outside the folders that this server allows for disks."
         case .tooManyDomains: "The host already has \(SimulatedHostLimits.domains) domains, which is its limit."
         case .stillBuilding(let number): "Domain \(number) is still being built."
         case .notPaused(let number): "Domain \(number) is not paused."

@@ -36,8 +36,8 @@ extension Agent {
             .notice(
                 .error,
                 """
-                Server \(serverName(sender)) sent log entry \(entry.index), which a newer agent version wrote. \(entry.cause) This agent \
-                cannot apply the entry. When the pool confirms the entry, this agent will stop. \
+                Server \(serverName(sender)) sent log entry \(entry.index), which a newer agent version wrote. \
+                \(entry.cause) This agent cannot apply the entry, and will probably stop soon. \
                 Install the newest agent version on this server.
                 """))
     }

@@ -29,7 +29,7 @@ package enum DeclarationText {
         let name = TextTable.printable(server.name)
         var lines = [
             lastSign.map { "Server \(name) has been silent since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
-                ?? "The pool's history has no sign of life from server \(name)."
+                ?? "The pool's stored events do not show when it last had contact with server \(name)."
         ]
         if server.status == "blocked" {
             if lastSign == nil { lines = [] }

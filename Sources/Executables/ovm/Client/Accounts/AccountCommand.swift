@@ -77,7 +77,7 @@ struct AccountCommand: AsyncParsableCommand {
                 that `ovm` needs to connect to the pool. Give the file to the user, and delete your copy. \
                 The user must save it as ~/.config/ovm/pool.json.
 
-                An account with the role viewer sees the whole pool by default. \
+                An account with the role `viewer` sees the whole pool by default. \
                 If you add --group, the account sees only the objects of its groups. \
                 You can change this later with `ovm account set --sees`.
 

@@ -7,7 +7,7 @@ struct GroupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "group", abstract: "Manage the groups that share virtual machines.",
         discussion: """
-            Members with the role user can manage the group's virtual machines. Members with the role viewer can only see them.
+            Members with the role `user` can manage the group's virtual machines. Members with the role `viewer` can only see them.
 
             A new virtual machine belongs to its creator's group. If you are in several groups, choose one with `ovm vm create --group`.
 

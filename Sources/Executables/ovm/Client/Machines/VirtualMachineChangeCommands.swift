@@ -23,8 +23,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             You can use --boot, --maxmem, --maxvcpus and --vnc only while the virtual machine is off. For other settings of the vm.cfg, \
             use `ovm vm edit`.
 
-            Do not combine --owner or --group with other changes; run a separate command. Changing the owner requires the role manager or \
-            administrator.
+            Do not combine --owner or --group with other changes; run a separate command. \
+            To change the owner, you need the role `manager` or `administrator`.
 
             If the pool refuses one of the changes, the virtual machine keeps all its old settings.
 

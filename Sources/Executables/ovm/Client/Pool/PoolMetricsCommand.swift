@@ -9,7 +9,7 @@ struct PoolMetricsCommand: AsyncParsableCommand {
             The command gets the metrics from one server. Some metrics describe the whole pool. The rest describe only that server: for \
             example its storage, its network and the load of its virtual machines.
 
-            For Prometheus, create an account with the role monitor. Then configure Prometheus to scrape /metrics on each server, using \
+            For Prometheus, create an account with the role `monitor`. Then configure Prometheus to scrape /metrics on each server, using \
             that account's token.
 
               ovm pool metrics

@@ -39,7 +39,7 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
             By default, only administrators can attach disks from outside the pool's repositories. After `--release /OVS/users`, accounts \
-            with the role 'user' or 'manager' can also attach the files in that folder. \
+            with the role `user` or `manager` can also attach the files in that folder. \
             They can then read and overwrite these files, so keep only their disks there.
 
             --unrelease undoes a --release. Disks that are already attached stay attached.
