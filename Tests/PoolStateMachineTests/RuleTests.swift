@@ -20,6 +20,7 @@ struct RuleTests {
         #expect(
             refusal.message.contains(
                 "alpha hosts a, which must stay apart from this virtual machine (rule \"spread\"). Server beta hosts b, which must stay"))
+        #expect(refusal.message.hasSuffix("`ovm rule set spread --soft`."))
     }
 
     @Test("a member on an unreachable server still counts there")

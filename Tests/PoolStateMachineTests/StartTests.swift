@@ -25,6 +25,18 @@ struct StartTests {
         #expect(scene.state.reservations(on: PoolScene.one).virtualCPUs == 2)
     }
 
+    @Test("a machine that is too large for every server is advised a size with which it starts")
+    func advisesFreeSize() throws {
+        var scene = try PoolScene(servers: 1)
+        try scene.start(try scene.createMachine("a", memory: 5_000))
+        let large = try scene.createMachine("large", memory: 9_000)
+
+        let outcome = scene.apply(.startMachine(large))
+
+        guard case .refused(let refusal) = outcome else { Issue.record("\(outcome)"); return }
+        #expect(refusal.message.hasSuffix("`ovm vm set large --memory 3000M`."), "\(refusal.message)")
+    }
+
     @Test("two starts compete for the last resources: the second is refused, with the reason of every server")
     func doesNotOvercommit() throws {
         var scene = try PoolScene(servers: 2)

@@ -278,6 +278,11 @@ extension PlacementDecision {
             let advice = image.root.map { "Mount \($0) on a running server" } ?? "Try again when server \(image.name) can take \(machine)"
             return "\(advice), or discard the saved memory: `ovm vm stop \(machine) --force`."
         }
+        let conflicts = verdicts.compactMap { verdict -> RuleConflict? in
+            if case .refused(.brokenRule(let conflict)) = verdict.finding { conflict } else { nil }
+        }
+        let expected = verdicts.count { $0.finding == .refused(.runsThere) || $0.finding == .refused(.notPreferred) }
+        if conflicts.count + expected == verdicts.count, let cure = conflicts.first?.cure { return cure }
         let absences: [PlacementRefusal] = [.lost, .stopped, .dead, .joining]
         let isAbsent = { (verdict: PlacementVerdict) in absences.contains { verdict.finding == .refused($0) } }
         guard verdicts.contains(where: isAbsent), verdicts.allSatisfy({ isAbsent($0) || $0.finding == .refused(.runsThere) }) else {

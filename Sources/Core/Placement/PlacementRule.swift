@@ -88,6 +88,9 @@ package struct RuleConflict: Hashable, Sendable {
         }
     }
 
+    /// The command that lifts the refusal. Nil if the reader may not see the rule.
+    package var cure: String? { rule.map { "To allow an exception, make the rule soft: `ovm rule set \($0) --soft`." } }
+
     /// The broken soft rule, as a text that follows a server's name.
     package var concession: String {
         let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"

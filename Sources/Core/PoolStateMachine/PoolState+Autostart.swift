@@ -59,18 +59,23 @@ extension PoolState {
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.
     ///
-    /// - Returns: a sentence, and the option of `ovm vm set` with the greatest possible size.
+    /// - Returns: a sentence, and the option of `ovm vm set` with the greatest size that is free now. If all servers are full, the option
+    ///   has the size of the largest server.
     func excess(of needs: MachineRequirements) -> (cause: String, option: String)? {
-        let sizes = activeServers.filter { $0.roles.contains(.virtualMachine) && $0.death == nil }.compactMap(\.facts)
-        guard let memory = sizes.map(\.capacity).max(), let processors = sizes.map(\.processors).max() else { return nil }
-        if needs.memory > memory {
-            let cause = "The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory)."
-            return (cause, "--memory \(memory.count)M")
+        let sizes = activeServers.filter { $0.roles.contains(.virtualMachine) && $0.death == nil }.compactMap { server in
+            server.facts.map {
+                (memory: $0.capacity, virtualCPUs: $0.processors * settings.overcommitRatio, used: reservations(on: server.id))
+            }
         }
-        let virtualCPUs = processors * settings.overcommitRatio
+        guard let memory = sizes.map(\.memory).max(), let virtualCPUs = sizes.map(\.virtualCPUs).max() else { return nil }
+        if needs.memory > memory {
+            let free = sizes.map { $0.memory.count - $0.used.memory.count }.filter { $0 > 0 }.max() ?? memory.count
+            return ("The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory).", "--memory \(free)M")
+        }
         guard needs.virtualCPUs > virtualCPUs else { return nil }
+        let free = sizes.map { $0.virtualCPUs - $0.used.virtualCPUs }.filter { $0 > 0 }.max() ?? virtualCPUs
         let room = "the largest server has room for only \(virtualCPUs)"
-        return ("The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but \(room).", "--vcpus \(virtualCPUs)")
+        return ("The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but \(room).", "--vcpus \(free)")
     }
 
     /// Refuses a new machine that should start by itself, and never could.

@@ -105,6 +105,13 @@ extension PoolState {
                 """
         }
         if let only = job.onlyServer { return "The task waits for server \(directory[only].name)." }
+        let workers = activeServers.filter { $0.roles.contains(.utility) }
+        if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
+            return """
+                The task waits, because all servers with the role `utility` are in maintenance. \
+                End the maintenance of one: `ovm server maintenance off \(first)`.
+                """
+        }
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
         guard case .prepare = job.subject else {
             return """

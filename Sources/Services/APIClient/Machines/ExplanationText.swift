@@ -58,8 +58,9 @@ package enum ExplanationText {
             let cells = shares.isEmpty ? ["", "", "", ""] : shares.map(QuantityText.percent(millionths:))
             let isChosen = server.server == chosen
             let score = server.score.map(QuantityText.percent(millionths:)) ?? "-"
-            let reasons = (isChosen ? ["chosen"] : []) + (server.brokenRules ?? []).map(\.message)
-            table.add([server.server, score] + cells + [server.refusal?.message ?? reasons.joined(separator: "; ")])
+            let reasons = (server.brokenRules ?? []).map(\.message).joined(separator: " ")
+            let verdict = !isChosen ? reasons : reasons.isEmpty ? "chosen" : "chosen; \(reasons)"
+            table.add([server.server, score] + cells + [server.refusal?.message ?? verdict])
         }
         return table
     }
@@ -79,8 +80,8 @@ package enum ExplanationText {
             "  \(server): free afterwards: \(parts.joined(separator: ", ")); score \(QuantityText.percent(millionths: chosen.score ?? 0))"
         for rule in chosen.brokenRules ?? [] { text += "\n  \(rule.message)" }
         for other in explanation.servers where other.server != server {
-            let reason = other.refusal?.message ?? "score \(QuantityText.percent(millionths: other.score ?? 0))"
-            text += "\n  \(other.server): \(reason)"
+            // A refusal begins with the server's name.
+            text += "\n  " + (other.refusal?.message ?? "\(other.server): score \(QuantityText.percent(millionths: other.score ?? 0))")
         }
         return text.split(separator: "\n").map { TextTable.printable(String($0)) }.joined(separator: "\n")
     }

@@ -45,7 +45,8 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
         let names = try await selection.selector.some(client)
         let manner = withDisks ? " with their disks" : ""
         try BulkConfirmation(verb: "delete", manner: manner, isGiven: yes).check(names)
-        try await MachineBulk.show(names, console) { name throws(ClientError) in
+        let line = { (machine: MachineDocument) in TextTable.printable("\(machine.name) is deleted.") + "\n" }
+        try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
             // The virtual machine is read first, because after the deletion there is nothing left to print.
             let machine = try await client.machine(name)
             guard withDisks else {
