@@ -105,7 +105,10 @@ struct SettingsTests {
             ("vcpus = '010'", 2, 9, "The value of `vcpus` has a leading zero, so it is octal and means 8."),
             ("vnuma = None", 2, 1, "The key `vnuma` is ignored, because its value is None."),
             ("pci = [ 'a' 'b' ]", 2, 13, "Two adjacent strings are joined. A comma may be missing between them."),
-            ("boot = 'xyz'", 2, 8, "The boot order \"xyz\" is not valid. Write letters: c for disk, d for CD, n for network, a for floppy."),
+            (
+                "boot = 'xyz'", 2, 8,
+                "The boot order \"xyz\" is not valid. Write letters: c for disk, d for CD, n for network, a for floppy."
+            ),
             ("vif = 'bridge=b'", 2, 7, "The key `vif` should be a list. Its value is read as a list with one element."),
             ("root = 'r'; cmdline = 'c'", 2, 8, "The key `root` is ignored, because `cmdline` replaces it."),
             ("type = 'hvm'; vcpus = 129", 2, 23, "A domain of type hvm can have up to 128 virtual CPUs, not 129."),
