@@ -195,6 +195,11 @@ struct ConsoleCommandTests {
         #expect(off.isOneSentenceOfEach && off.errors.contains("because its status is PoweredOff"), "\(off.errors)")
         #expect(absent.isOneSentenceOfEach, "\(absent.errors)")
         #expect(viewer.isOneSentenceOfEach, "\(viewer.errors)")
+
+        let early = try self.session(atTerminal: false, "vm", "vnc", machine)
+        try early.sees("has no display yet. Run `ovm vm start \(machine)`")
+        try early.sees("connect a VNC viewer")
+        kill(early.process.processIdentifier, SIGKILL)
         #expect(try ovm("vm", "start", machine).status == 0)
     }
 

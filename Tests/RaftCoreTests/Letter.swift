@@ -87,5 +87,13 @@ extension [RaftEffect] {
     func bodies(to number: UInt64) -> [Body] { sent.filter { $0.receiver == server(number) }.map(\.body) }
     var writes: [RaftWrite] { compactMap { if case .write(let write) = $0 { write } else { nil } } }
     var appliedEntries: [Entry] { compactMap { if case .apply(let entries) = $0 { entries } else { nil } }.flatMap { $0 } }
-    var notices: [String] { compactMap { if case .notice(let text) = $0 { text } else { nil } } }
+    var notices: [String] {
+        compactMap {
+            switch $0 {
+            case .notice(let text): text
+            case .peerNotice(let server, let text): "Server \(server) \(text)"
+            default: nil
+            }
+        }
+    }
 }

@@ -293,6 +293,7 @@ enum WireSamples {
         let failures: [ConsoleFailure?] = [
             nil, .notRunning(cause: "It was stopped."), .noConsole(cause: "It has none."), .tooMany(cause: "There are 64."),
             .notAllowed(cause: "You may not."), .lost(cause: ""), .noLog(cause: "Nothing was kept."),
+            .noDisplay(cause: "It has no screen."), .faulty(cause: "The log is a folder."),
         ]
         return calls + [.consoleAccepted, .consoleBytes([]), .consoleBytes([0, 255, 27])] + failures.map { .consoleEnd($0) }
     }

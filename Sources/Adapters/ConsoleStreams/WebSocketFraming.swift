@@ -177,7 +177,7 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         case .notAllowed: .policyViolation
         // 1013 means "try again later". It comes from the registry of RFC 6455.
         case .tooMany: .unknown(1_013)
-        case .notRunning, .noConsole, .noLog, .lost: .unexpectedServerError
+        case .notRunning, .noConsole, .noDisplay, .noLog, .faulty, .lost: .unexpectedServerError
         }
     }
 

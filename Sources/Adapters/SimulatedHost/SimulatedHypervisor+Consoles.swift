@@ -11,7 +11,7 @@ extension SimulatedHypervisor: ConsolePort {
         switch kind {
         case .text: call = .attachText(domain: domain)
         case .display: call = .attachDisplay(domain: domain)
-        case .log: throw .noConsole(cause: "A console log is selected by the domain's name.")
+        case .log: throw .faulty(cause: "A console log is selected by the domain's name.")
         }
         let answered = eventLoop.makePromise(of: String?.self)
         do {
@@ -46,10 +46,10 @@ extension SimulatedHypervisor: ConsolePort {
         do {
             reply = try await look(.consoleLog(name: name))
         } catch {
-            throw .lost(cause: error.message)
+            throw .lost(cause: error.cause)
         }
         guard case .consoleLog(let bytes) = reply else { throw .lost(cause: "The simulated host sent the wrong kind of answer.") }
-        guard let bytes else { throw .noLog(cause: "No domain named \(name) has printed anything on this server.") }
+        guard let bytes else { throw .notRunning(cause: "Virtual machine \(name) has not written anything to its console yet.") }
         return Array(bytes.suffix(ConsoleLimits.logBytes))
     }
 

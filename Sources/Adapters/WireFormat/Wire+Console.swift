@@ -74,9 +74,11 @@ extension WireConsoleEnd {
         case "": return nil
         case "not-running": return .notRunning(cause: cause)
         case "no-console": return .noConsole(cause: cause)
+        case "no-display": return .noDisplay(cause: cause)
         case "no-log": return .noLog(cause: cause)
         case "too-many": return .tooMany(cause: cause)
         case "not-allowed": return .notAllowed(cause: cause)
+        case "faulty": return .faulty(cause: cause)
         case "lost": return .lost(cause: cause)
         default: throw .unknown("console_end.kind")
         }
@@ -88,9 +90,11 @@ extension ConsoleFailure {
         switch self {
         case .notRunning: "not-running"
         case .noConsole: "no-console"
+        case .noDisplay: "no-display"
         case .noLog: "no-log"
         case .tooMany: "too-many"
         case .notAllowed: "not-allowed"
+        case .faulty: "faulty"
         case .lost: "lost"
         }
     }

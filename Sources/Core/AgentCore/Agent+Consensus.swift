@@ -38,6 +38,7 @@ extension Agent {
                 refreshPeers(&effects)
             case .entriesLost(let index): retire(losing: index, &effects)
             case .notice(let sentence): effects.append(.notice(.warning, sentence))
+            case .peerNotice(let server, let text): effects.append(.notice(.warning, "Server \(serverName(server)) \(text)"))
             }
         }
         refreshMastership(&effects)

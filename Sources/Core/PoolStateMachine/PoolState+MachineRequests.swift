@@ -71,7 +71,7 @@ extension PoolState {
         throw Refused(.invalidValue, "The shutdown timeout is out of range. Choose 1 second to 1 day, or use `--force`.")
     }
 
-    /// The refusal of a start or a resume now, whatever the servers are. Nil if there is none.
+    /// The reason why the machine cannot start or resume now, whatever the servers are. Nil if there is none.
     ///
     /// - Parameters:
     ///   - without: servers that are assumed to be gone, with their machines.
@@ -81,6 +81,10 @@ extension PoolState {
     ) -> PoolRefusal? {
         do throws(Refused) {
             if machine.placement.map({ !without.contains($0.server) }) ?? true {
+                // The refusal of a real start advises a reboot, which nobody wants who only asks for an explanation.
+                guard machine.status != .running else {
+                    throw Refused(.machineStateForbids, "Virtual machine \(machine.name) already runs on server \(serverName(of: machine)).")
+                }
                 try machine.require(machine.status == .suspended ? .resume : .start, directory)
             }
             try checkQuota(of: machine, needing: requirements)

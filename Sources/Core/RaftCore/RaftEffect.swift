@@ -75,6 +75,8 @@ package enum RaftEffect: Hashable, Sendable {
     case entriesLost(acknowledged: LogIndex)
     /// A message for the operators' log.
     case notice(String)
+    /// A message about another server. The text follows the server's name, which only the owner knows.
+    case peerNotice(ServerID, String)
 }
 
 /// The reason why a proposal or a read was refused.

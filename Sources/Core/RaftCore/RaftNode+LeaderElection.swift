@@ -373,7 +373,7 @@ extension RaftNode {
     mutating func endTransfer(_ transfer: LeadershipTransfer) {
         leading.transfer = nil
         if transfer.stepsDown { return stepDown(because: "its disk hangs") }
-        effects.append(.notice("This server tried to hand over the master role, but server number \(transfer.target) did not take it."))
+        effects.append(.peerNotice(transfer.target, "was asked to become the master, but did not take over."))
     }
 
     mutating func receiveTimeoutNow(from sender: ServerID) {

@@ -61,8 +61,7 @@ extension RaftNode {
     mutating func receiveAppendAccepted(matchIndex: LogIndex, from sender: ServerID) {
         guard let position = hearPeer(sender) else { return }
         guard matchIndex <= log.lastIndex else {
-            return effects.append(
-                .notice("Server number \(sender) acknowledged pool change \(matchIndex), which does not exist. The message was ignored."))
+            return effects.append(.peerNotice(sender, "confirmed log entry \(matchIndex), which does not exist. The message was ignored."))
         }
         let isNew = matchIndex > leading.peers[position].matchIndex
         if isNew {
@@ -102,7 +101,7 @@ extension RaftNode {
     mutating func receiveHeartbeatAnswer(round: UInt64, lastIndex: LogIndex, from sender: ServerID) {
         guard let position = hearPeer(sender) else { return }
         guard round <= leading.round else {
-            return effects.append(.notice("Server number \(sender) answered a heartbeat that was never sent. The answer was ignored."))
+            return effects.append(.peerNotice(sender, "answered a heartbeat that was never sent. The answer was ignored."))
         }
         if leading.peers[position].hasLostEntries(lastIndex: lastIndex, round: round) { return reportLostEntries(to: position) }
         if round > leading.peers[position].confirmedRound {
@@ -176,8 +175,7 @@ extension RaftNode {
         guard hearLeader(sender) else { return }
         guard !contradictsCommitted(previousIndex, previousTerm, entries) else {
             return effects.append(
-                .notice("This server ignored changes from the master (server number \(sender)), because they contradict its pool database.")
-            )
+                .peerNotice(sender, "sent changes that contradict this server's pool database (term \(term)). The changes were ignored."))
         }
         // Every later leader has the entries that are committed here (leader completeness, Raft §5.4.3).
         guard previousIndex <= commitIndex || log.term(at: previousIndex) == previousTerm else {
@@ -332,8 +330,7 @@ extension RaftNode {
     /// follower has ended.
     mutating func reportLostEntries(to position: Int) {
         let peer = leading.peers[position]
-        effects.append(
-            .notice("Server number \(peer.server) has lost pool changes that it had already confirmed, up to index \(peer.matchIndex)."))
+        effects.append(.peerNotice(peer.server, "has lost pool changes that it had already confirmed, up to index \(peer.matchIndex)."))
         emit(.entriesLost(matchIndex: peer.matchIndex), to: peer.server)
     }
 

@@ -156,7 +156,7 @@ extension RaftNode {
     mutating func receive(_ message: RaftMessage, from sender: ServerID) {
         guard sender != id else { return }
         if let fault = fault(in: message) {
-            effects.append(.notice("An invalid message from server number \(sender) was ignored (\(fault))."))
+            effects.append(.peerNotice(sender, "sent an invalid message (\(fault)). The message was ignored."))
             return
         }
         // A pre-vote has a term that no server has entered yet, so the checks of the term below do not apply to it.
@@ -356,7 +356,7 @@ extension RaftNode {
     /// - Returns: whether the sender is the leader of this term.
     mutating func hearLeader(_ sender: ServerID) -> Bool {
         guard role != .leader, leaderOfTerm == nil || leaderOfTerm == sender else {
-            effects.append(.notice("Server number \(sender) claims to be the master, but was not elected. Its message was ignored."))
+            effects.append(.peerNotice(sender, "claims to be the master in term \(term), but was not elected. Its message was ignored."))
             return false
         }
         if role != .follower || leader != sender { follow(sender, in: term) }

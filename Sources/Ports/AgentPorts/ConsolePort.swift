@@ -113,37 +113,37 @@ package enum ConsoleLimits {
 package enum ConsoleFailure: Error, Hashable, Sendable {
     /// The machine has no domain, or no longer has one.
     case notRunning(cause: String)
-    /// The domain has no such console.
+    /// The domain has no text console.
     case noConsole(cause: String)
+    case noDisplay(cause: String)
     /// No output of its text console was kept.
     case noLog(cause: String)
     case tooMany(cause: String)
     /// The user may no longer use the console.
     case notAllowed(cause: String)
+    /// A file or a device cannot be used. A retry alone does not help.
+    case faulty(cause: String)
     /// The connection broke, or the other server did not answer.
     case lost(cause: String)
 
     package var cause: String {
         switch self {
-        case .notRunning(let cause), .noConsole(let cause), .noLog(let cause), .tooMany(let cause), .notAllowed(let cause),
-            .lost(let cause):
+        case .notRunning(let cause), .noConsole(let cause), .noDisplay(let cause), .noLog(let cause), .tooMany(let cause),
+            .notAllowed(let cause), .faulty(let cause), .lost(let cause):
             cause
         }
     }
 
-    /// The advice, in one sentence.
+    /// The advice.
     package var cure: String {
         switch self {
         case .notRunning: "Start the virtual machine, then try again."
-        case .noConsole:
-            """
-            Stop the virtual machine and run `ovm vm edit`. Add `serial = 'pty'` for the text console of an HVM guest, or `vnc = 1` for a \
-            display. Then start the virtual machine again.
-            """
-        case .noLog:
-            "Add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on the virtual machine's server, then reboot that server."
+        case .noConsole: "Stop the machine, and add `serial = 'pty'` to its vm.cfg with `ovm vm edit`. Then start the machine again."
+        case .noDisplay: "Stop the machine, and run `ovm vm set NAME --vnc on`. Then start the machine again."
+        case .noLog: "To turn on console logs, add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on that server. Then reboot it."
         case .tooMany: "Close another console, or try again later."
         case .notAllowed: "Log in again with an account that may open this console."
+        case .faulty: "Fix the cause, then try again."
         case .lost: "Open the console again. If that fails, check the servers with `ovm server ls`."
         }
     }

@@ -51,13 +51,19 @@ package enum HypervisorError: Error, Hashable, Sendable {
     /// The answer was invalid.
     case invalidAnswer(reason: String)
 
+    /// The failure, in whole sentences and without advice.
+    package var cause: String {
+        switch self {
+        case .unreachable(let reason): reason
+        case .invalidAnswer(let reason): "The hypervisor's answer is invalid, because \(reason)."
+        }
+    }
+
     /// The cause, then the advice.
     package var message: String {
         switch self {
-        case .unreachable(let reason):
-            "\(reason) Check that the hypervisor runs and that the agent can access it."
-        case .invalidAnswer(let reason):
-            "The hypervisor's answer is invalid, because \(reason). Check that the versions of the agent and the hypervisor match."
+        case .unreachable: "\(cause) Check that the hypervisor runs and that the agent can access it."
+        case .invalidAnswer: "\(cause) Check that the versions of the agent and the hypervisor match."
         }
     }
 }

@@ -18,7 +18,7 @@ package enum ClientError: Error, Hashable, Sendable {
     case badRequest(cause: String)
 
     private static let noMaster = "No Server Pool Master can be reached."
-    private static let cureOfNoMaster = "Check that a majority of the pool's agents are running, then try again."
+    private static let cureOfNoMaster = "More than half of the agents must run. Check each with `systemctl status ovm-agent`."
 
     /// One line, with one or more sentences for the cause and one for the remedy.
     package var message: String {

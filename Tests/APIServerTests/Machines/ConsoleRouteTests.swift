@@ -132,6 +132,7 @@ struct ConsoleRouteTests {
 
         for (failure, status) in [
             (ConsoleFailure.noConsole(cause: "It has none."), 409), (.notRunning(cause: "It has gone."), 409),
+            (.noDisplay(cause: "It has no screen."), 409), (.faulty(cause: "The log is a folder."), 409),
             (.tooMany(cause: "There are 64."), 429), (.lost(cause: "It is silent."), 502),
         ] {
             consoles.fail(failure)

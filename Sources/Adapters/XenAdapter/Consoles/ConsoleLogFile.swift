@@ -8,12 +8,14 @@ package enum ConsoleLogFile {
         // Do not follow a link, and do not block on a pipe.
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
         guard descriptor >= 0 else {
-            throw .noLog(cause: "The console's log \(path) cannot be read: \(String(cString: strerror(errno))).")
+            let code = errno
+            if code == ENOENT { throw .noLog(cause: "The virtual machine's server has no console log (\(path)).") }
+            throw .faulty(cause: "The virtual machine's server cannot read the console log \(path): \(String(cString: strerror(code))).")
         }
         defer { close(descriptor) }
         var status = stat()
         guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
-            throw .noLog(cause: "The console's log \(path) is not a regular file.")
+            throw .faulty(cause: "The console log \(path) on the virtual machine's server is not a regular file.")
         }
         return read(ConsoleLimits.logBytes, of: descriptor, size: Int(status.st_size))
     }

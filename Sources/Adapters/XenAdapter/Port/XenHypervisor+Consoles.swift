@@ -13,18 +13,20 @@ extension XenHypervisor: ConsolePort {
             let path = try await find("text console", of: domain) { context throws(XenFailure) in
                 try self.terminal(of: domain, context)
             }
+            guard let path else { throw .noConsole(cause: "The virtual machine has no text console.") }
             return try await PseudoTerminal.open(path)
         case .display:
             let address = try await find("display", of: domain) { context throws(XenFailure) in
                 try self.display(of: domain, context)
             }
+            guard let address else { throw .noDisplay(cause: "The virtual machine has no display.") }
             return try await Self.connect(to: address)
-        case .log: throw .noLog(cause: "A console log cannot be opened as a console.")
+        case .log: throw .faulty(cause: "A console log cannot be opened as a console.")
         }
     }
 
     package func consoleLog(ofDomainNamed name: String) async throws(ConsoleFailure) -> [UInt8] {
-        guard VirtualMachineName(name) != nil else { throw .noLog(cause: "No domain of the pool has this name.") }
+        guard VirtualMachineName(name) != nil else { throw .faulty(cause: "No domain of the pool has this name.") }
         return try ConsoleLogFolder().tail(ofDomainNamed: name)
     }
 
@@ -33,15 +35,12 @@ extension XenHypervisor: ConsolePort {
     /// Runs `work` to find a console of a domain. A nil result means that it does not exist.
     private func find<Value: Sendable>(
         _ console: String, of domain: UInt32, _ work: @escaping @Sendable (XenContext) throws(XenFailure) -> Value?
-    ) async throws(ConsoleFailure) -> Value {
-        let found: Value?
+    ) async throws(ConsoleFailure) -> Value? {
         do throws(HypervisorError) {
-            found = try await look("find the \(console) of domain \(domain)", work)
+            return try await look("find the \(console) of domain \(domain)", work)
         } catch {
-            throw .lost(cause: error.message)
+            throw .lost(cause: error.cause)
         }
-        guard let found else { throw .noConsole(cause: "The virtual machine has no \(console).") }
-        return found
     }
 
     /// Returns the pseudo-terminal of the primary console. It belongs to xenconsoled for PV and PVH, and to the emulated serial port for

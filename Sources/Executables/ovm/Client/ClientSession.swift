@@ -4,6 +4,7 @@ import ArgumentParser
 import Foundation
 import NIOPosix
 import OpenSSLTransport
+import PoolSetup
 
 /// One command's session with the pool, from the pool file to the exit status.
 enum ClientSession {
@@ -31,6 +32,11 @@ enum ClientSession {
                         cause: "Contact with the Server Pool Master was lost midway, so the command may be only partly done.")
                 }
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
+                // The usual advice names a service of systemd, which a demonstration does not have.
+                if case .unreachable? = error as? ClientError, let folder = DemoStop.stoppedFolder(ofPoolFile: store.path) {
+                    Console.complain("The demo in \(folder) is not running. Start a new one with `ovm pool demo --dir \(folder)`.")
+                    throw ExitCode(3)
+                }
                 throw error
             }
             await client.shutdown()

@@ -41,11 +41,13 @@ package enum ExplanationText {
             """
     }
 
-    /// The warning before a migration that pauses the guest; nil for a live migration.
-    package static func warning(of check: MigrationCheckDocument) -> String? {
-        guard !check.isLive else { return nil }
-        return
-            "\(check.machine) will be paused during the migration. Server \(check.from) does not support live migration of this guest type."
+    /// The warnings before a migration: the guest is paused, or the target breaks soft rules.
+    package static func warnings(of check: MigrationCheckDocument) -> [String] {
+        let pause = """
+            \(check.machine) will be paused during the migration. Server \(check.from) does not support live migration of this guest type.
+            """
+        let broken = check.servers.first { $0.server == check.chosen }?.brokenRules ?? []
+        return (check.isLive ? [] : [pause]) + broken.map { "Server \($0.message) The migration of \(check.machine) goes ahead." }
     }
 
     private static func table(of servers: [ServerExplanationDocument], chosen: String?) -> TextTable {

@@ -83,7 +83,7 @@ final class TerminalConsole: ConsoleStream {
             output.async { continuation.resume(returning: Self.writeAll(bytes)) }
         }
         guard isWritten else {
-            throw .lost(cause: "The console cannot write to standard output. Check the program or file that receives the output.")
+            throw .faulty(cause: "ovm cannot write to standard output, for example because a disk is full.")
         }
     }
 

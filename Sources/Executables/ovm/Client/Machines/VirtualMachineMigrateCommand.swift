@@ -34,7 +34,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
     func run() async throws {
         if check { return try await showCheck() }
         try await MachineOperationRun(options.client, reason, wait, selection, word: "migrating").run { client, name throws(ClientError) in
-            if let warning = ExplanationText.warning(of: try await client.checkMigration(of: name, to: to)) { Console.complain(warning) }
+            for warning in ExplanationText.warnings(of: try await client.checkMigration(of: name, to: to)) { Console.complain(warning) }
             return try await client.migrateMachine(name, to: to, bandwidthMiB: bandwidth)
         }
     }

@@ -96,7 +96,7 @@ extension APIRefusal {
     init(_ failure: ConsoleFailure) {
         let kind: ProblemKind =
             switch failure {
-            case .notRunning, .noConsole, .noLog: .conflict
+            case .notRunning, .noConsole, .noDisplay, .noLog, .faulty: .conflict
             case .tooMany: .tooMany
             case .notAllowed: .forbidden
             case .lost: .consoleUnreachable
@@ -108,6 +108,6 @@ extension APIRefusal {
 /// The gateway of an agent without consoles.
 struct NoConsoles: ConsoleGateway {
     func open(_ request: ConsoleRequest, on server: ServerID) async throws(ConsoleFailure) -> any ConsoleStream {
-        throw .noConsole(cause: "This agent does not support consoles.")
+        throw .faulty(cause: "This agent does not support consoles.")
     }
 }
