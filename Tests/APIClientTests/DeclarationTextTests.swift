@@ -40,7 +40,7 @@ struct DeclarationTextTests {
         #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The pool's stored events do not show when"))
         #expect(
             text == """
-                Server charlie is probably on, because its agent was able to send a report. See `ovm server show charlie`.
+                Server charlie is probably still running, because its agent has contacted the pool. See `ovm server show charlie`.
                 The pool has no virtual machines on server charlie.
 
                 """)

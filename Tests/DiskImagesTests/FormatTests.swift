@@ -61,7 +61,7 @@ struct FormatTests {
         for (name, message) in [
             ("backing.qcow2", "depends on a backing file, disk.raw. Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer"),
             ("data.qcow2", "has its data in another file. Run"),
-            ("child.vmdk", "needs another VMDK file. Run `qemu-img convert -O qcow2 DISK.vmdk new.qcow2` on a computer"),
+            ("child.vmdk", "depends on a parent VMDK file. Run `qemu-img convert -O qcow2 DISK.vmdk new.qcow2` on a computer"),
             ("flat.vmdk", "is one of several files of a VMDK disk. Run"),
             ("parts.vmdk", "is one of several files of a VMDK disk. Run"),
             ("parts-s001.vmdk", "is one of several files of a VMDK disk. Run"),

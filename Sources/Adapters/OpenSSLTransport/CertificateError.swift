@@ -42,7 +42,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
             If other users can log in to this server, also create a new key, because they may have copied this one.
             """
         case .fileFailed(let path, let operation, let errno):
-            "The system call \(operation) failed for the file \(path): \(SystemErrorText.text(of: errno)). Fix the cause, then try again."
+            "The file \(path) cannot be used. `\(operation)` failed: \(SystemErrorText.text(of: errno)). Fix the cause, then try again."
         case .libraryFailed(let operation, let queue):
             "OpenSSL failed while \(operation)\(queue.clause). Check the free memory and the installation of libssl 3."
         }

@@ -162,7 +162,7 @@ private struct DurationsDocument: Codable {
         guard let bounds else { return nil }
         let longest = Int(SimulatedDurations.longest.wholeNanoseconds / 1_000_000)
         guard bounds.count == 2, bounds[0] >= 0, bounds[1] >= bounds[0], bounds[1] <= longest else {
-            throw DocumentFault("each value in `durations` must be a range of milliseconds, such as [100, 500]. The limit is one day")
+            throw DocumentFault("each value in `durations` must be a range such as [100, 500], from 0 to \(longest) milliseconds")
         }
         return SimulatedSpan(.milliseconds(bounds[0]), .milliseconds(bounds[1]))
     }

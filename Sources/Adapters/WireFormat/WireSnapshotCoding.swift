@@ -50,8 +50,9 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
     private func refusal(_ cause: String) -> PoolStateDecodingError {
         PoolStateDecodingError(
             message: """
-                The snapshot of the pool's state cannot be read. \(cause) Install the newest agent version, then start the agent again. \
-                If the error remains, remove this agent's server from the pool. Then join the server again with an empty data directory.
+                The snapshot of the pool's state cannot be read. \
+                \(cause) If other servers have a newer version of ovm, install that version here. \
+                Otherwise remove this server from the pool, and join it again with an empty data directory.
                 """
         )
     }

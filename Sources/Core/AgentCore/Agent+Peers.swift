@@ -83,9 +83,9 @@ extension Agent {
                 .warning,
                 """
                 This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. First check \
-                the network between the servers. Then run `ovm server ls` on another server. If the list shows a master, \(name) cannot \
-                return to the pool by itself. In that case, run `ovm server remove \(name)` on that other server. Then join \(name) again \
-                with an empty data directory (`ovm pool join`).
+                the network between the servers. If the network works, run `ovm server ls` on another server. \
+                If the other servers have a master, \(name) must join the pool again. To do so, run `ovm server remove \(name)` on another \
+                server. Then run `ovm pool join` on \(name), with an empty data directory.
                 """))
     }
 

@@ -114,8 +114,8 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                The pool's time is \(ahead) s ahead of the servers' clocks, because a clock was wrong. New tokens and accounts would \
-                expire too late. Run `ovm pool set --correct-time`.
+                The pool's time is \(ahead) s ahead of the servers' clocks, because a clock was wrong. \
+                The pool uses its time for the expiry of tokens and accounts. Run `ovm pool set --correct-time`.
                 """))
     }
 

@@ -72,7 +72,8 @@ extension Agent {
             halt(
                 """
                 Another agent runs as server \(server.name) and has connected to the pool, so this agent stops. \
-                This server or its data directory was probably copied. Switch off the copy, then start this agent again.
+                This server or its data directory was probably copied. Find out which of the two servers is the original. \
+                Switch the other one off, then restart the agent on the original.
                 """, &effects)
             return false
         }

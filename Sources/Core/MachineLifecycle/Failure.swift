@@ -9,9 +9,9 @@ extension VirtualMachine {
         case .start where !isReturning:
             step.machine.awaitedStart = nil
             // The server that builds the domain destroys it, and reports that.
-            step.endTask(.cancelled, cause: "The start was cancelled. The new domain is being destroyed.")
+            step.endTask(.cancelled, cause: "The start was cancelled. The unfinished domain is being removed.")
             step.machine.placement?.order = MachineOrder(.stop(.destroy, image: nil), task: nil)
-            step.explain("The \(kind.words) was cancelled, so server \(step.server.name) is destroying the new domain.")
+            step.explain("The \(kind.words) was cancelled. Server \(step.server.name) is removing the unfinished domain.")
         case .migrate: step.giveUpMigration(.cancelled, cause: "The task was cancelled.")
         default:
             guard placement?.order?.isWaiting == true else {

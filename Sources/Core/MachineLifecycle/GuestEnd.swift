@@ -18,8 +18,8 @@ extension VirtualMachine {
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
             let cause = """
-                \(end.reason.sentence) Server \(step.server.name) keeps the domain, because `\(key)` is "preserve" in the vm.cfg. \
-                To free its memory, stop the virtual machine.
+                \(end.reason.sentence) Server \(step.server.name) leaves the guest halted, because `\(key)` is "preserve" in the vm.cfg. \
+                The guest still uses memory until you stop the virtual machine.
                 """
             step.endTask(.failed, cause: cause)
             step.explain(cause)

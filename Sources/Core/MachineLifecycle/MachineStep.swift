@@ -179,7 +179,7 @@ package struct ServerView: Sendable {
 
     /// `cureOfSilence` for a text that has not mentioned the silence yet.
     package var silenceAndCure: String {
-        mustJoinAgain ? cureOfSilence : "The pool cannot resolve this while server \(name) does not respond. \(cureOfSilence)"
+        mustJoinAgain ? cureOfSilence : "Server \(name) is unreachable. \(cureOfSilence)"
     }
 
     /// `silenceAndCure` for a text about an unmanaged domain on the server.

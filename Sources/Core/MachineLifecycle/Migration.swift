@@ -22,7 +22,7 @@ extension VirtualMachine {
                 """
                 Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
                 Start the agents on the servers of those migrations, then try again. \
-                `ovm vm show \(name)` lists the servers as "leftovers on".
+                `ovm vm show \(name)` lists those servers.
                 """)
         }
     }

@@ -63,10 +63,10 @@ extension Server {
 
     /// Returns the reason for refusing an agent on hardware to which this server is not bound: cause and cure.
     package func refusal(ofHardware found: UniqueIdentifier?) -> String {
-        let bound = hardware.map(\.description) ?? "no hardware"
+        func words(_ uuid: UniqueIdentifier?) -> String { uuid.map { "the UUID \($0)" } ?? "no UUID" }
         return """
-            Server \(name) is tied to the hardware \(bound), but this agent runs on \
-            \(found.map { "the hardware \($0)" } ?? "hardware without a UUID"). \
+            The agent of server \(name) runs on the wrong computer. The mainboard of this computer has \(words(found)), but the \
+            mainboard of server \(name) has \(words(hardware)). \
             If the system disk is a copy, do not use it. If the system disk was moved, put it back in the original server. \
             If the mainboard was replaced, remove the server with `ovm server remove \(name)`, then join it again with an empty data \
             directory.

@@ -64,7 +64,7 @@ extension PoolState {
         } else {
             try change(
                 changed, .accountTokenAdded,
-                "Account \(account.name) has a new token with the number \(appliedIndex) and the role `\(new.scope.word)`.", entry)
+                "Account \(account.name) has a new token (number \(appliedIndex), role `\(new.scope.word)`).", entry)
         }
     }
 

@@ -44,7 +44,7 @@ extension PoolState {
         if !released.isEmpty { sentences.append("You can use disks in \(Self.list(released)).") }
         if !repositories.isEmpty { sentences.append("To get a new disk, run `ovm disk create`.") }
         sentences.append(
-            "To use your own path, ask an administrator to attach the disk, or to run `ovm pool set --release FOLDER`.")
+            "An administrator can attach this disk for you, or allow its path with `ovm pool set --release PATH`.")
         throw Refused(.administratorNeeded, sentences.joined(separator: " "))
     }
 

@@ -115,7 +115,8 @@ extension PoolState {
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
         guard case .prepare = job.subject else {
             return """
-                The task waits for a server with the role `utility` and access to \(names.count > 1 ? "the repositories" : "repository") \
+                The task waits for a server that has the role `utility` and can access \
+                \(names.count > 1 ? "the repositories" : "repository") \
                 \(Self.enumeration(names.map { "\"\($0)\"" })). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers.
                 """
         }

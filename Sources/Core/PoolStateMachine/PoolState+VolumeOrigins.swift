@@ -44,7 +44,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). In the request, set `kind` to \
+            \(kind.subject(name)) cannot be \(deed). This request works only if `kind` is \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }

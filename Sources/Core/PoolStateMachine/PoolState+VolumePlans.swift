@@ -135,8 +135,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The size of "\(name)" is too \(size > .zero ? "large" : "small"). Choose a size from 1 MiB to \
-                \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
+                The size of "\(name)" would be \(size). The pool allows only sizes from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
                 """)
         }
     }

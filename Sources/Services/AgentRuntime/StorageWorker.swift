@@ -16,7 +16,7 @@ struct StorageWorker: Sendable {
         guard let volumes else {
             return .failed(
                 cause: """
-                    The server that runs this task has no access to the pool's storage. Add a server with the role `utility`: `ovm pool \
+                    The server that received this task cannot manage storage. Add a server that has the role `utility`: `ovm pool \
                     token create --role utility`.
                     """)
         }

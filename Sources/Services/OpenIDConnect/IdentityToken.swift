@@ -101,7 +101,7 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         case .expired: "The ID token has expired, or the clocks of this server and the identity provider differ."
         case .notYetValid:
             "The ID token is not valid yet. The clocks of this server and the identity provider probably differ."
-        case .otherNonce: "The ID token belongs to another login."
+        case .otherNonce: "The ID token was issued for a different login attempt."
         }
     }
 }

@@ -118,7 +118,8 @@ extension PoolRecover {
         let time = QuantityText.time(APITime(milliseconds: recovery.lastChange.milliseconds))
         return """
             Pool "\(poolName)" will start again on server \(recovery.server.name) alone, without \(others).
-            The log of server \(recovery.server.name) ends with term \(recovery.lastTerm) and index \(recovery.lastIndex) (\(time)).
+            Two numbers show how new the data of this server is: term \(recovery.lastTerm), index \(recovery.lastIndex). \
+            The last change was at \(time).
             Changes that only the other servers had will be lost.
             If several servers still work, run this command on each of them first, without confirming. Then confirm only on the server \
             with the highest term. If the terms are equal, choose the server with the highest index.
@@ -134,7 +135,7 @@ extension PoolRecover {
 
     /// The advice after the operator has not confirmed, or if there is no terminal to ask on.
     package var unconfirmed: String {
-        "Nothing was changed. If a majority of the voting servers will never return, confirm with --yes \(poolName)."
+        "Nothing was changed. If a majority of the voting servers will never return, repeat the command with `--yes \(poolName)`."
     }
 
     /// The result, with the next steps.

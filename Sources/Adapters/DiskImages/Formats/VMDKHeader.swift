@@ -37,7 +37,7 @@ enum VMDKHeader {
         let lines = text.split(whereSeparator: \.isNewline).map { $0.filter { $0 != " " && $0 != "\t" } }
         let parents = lines.filter { $0.hasPrefix("parentcid=") }
         guard !text.contains("parentfilenamehint"), parents.allSatisfy({ $0 == "parentcid=ffffffff" }) else {
-            throw image.refusal("needs another VMDK file", advice)
+            throw image.refusal("depends on a parent VMDK file", advice)
         }
         guard isWhole else { return }
         let type = lines.first { $0.hasPrefix("createtype=") }?.dropFirst("createtype=".count).filter { $0 != "\"" }

@@ -119,7 +119,7 @@ struct XMLReader {
                 continue
             }
             // The longest reference is `&#x10FFFF;`.
-            guard let end = rest.prefix(12).firstIndex(of: UInt8(ascii: ";")) else { throw mistake("has an & that should be &amp;") }
+            guard let end = rest.prefix(12).firstIndex(of: UInt8(ascii: ";")) else { throw mistake("has an unescaped \"&\"") }
             text += try entity(String(decoding: rest[(rest.startIndex + 1)..<end], as: UTF8.self)).utf8
             rest = rest[(end + 1)...]
         }

@@ -78,7 +78,7 @@ struct ImageDescription: Decodable {
     static func size(in output: [UInt8], of image: ForeignBytes, _ format: PackageMember.Format) throws(VolumeError) -> Int64 {
         let description: ImageDescription
         do { description = try JSONDecoder().decode(ImageDescription.self, from: Data(output)) } catch {
-            throw image.refusal("cannot be understood by qemu-img", "Check the file on your computer, then upload it again.")
+            throw image.refusal("is not a disk image that qemu-img can read", "Check the file on your computer, then upload it again.")
         }
         guard description.isEncrypted != true else {
             throw image.refusal("is encrypted", "Decrypt it on your computer with `qemu-img convert`, then upload the result.")

@@ -25,7 +25,7 @@ package struct ReleasedStorage: Sendable {
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is not a regular file. In a folder for users, only regular files are allowed.",
+                    cause: "The disk \(path) must be a regular file, because its folder is open to users.",
                     cure: "To use a device, ask an administrator to attach it by its path in /dev.")
             }
         }

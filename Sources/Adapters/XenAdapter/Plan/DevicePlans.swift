@@ -123,8 +123,8 @@ package struct InterfacePlan: Hashable, Sendable {
         guard let script, script.split(separator: "/").last == "vif-openvswitch", let bridge else {
             keys.warn(
                 "vif", element: index,
-                "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored. Xen 4.17 supports VLANs only "
-                    + "with `script=vif-openvswitch` and a bridge. Without that script, use a bridge that is on the VLAN.")
+                "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored. Connect the interface to a bridge "
+                    + "that is already on this VLAN. Or, if `bridge` is an Open vSwitch, add `script=vif-openvswitch`.")
             return
         }
         self.bridge = "\(bridge).\(vlan)"

@@ -94,7 +94,7 @@ extension XenHypervisor {
                 what,
                 reason: """
                     The memory image \(file.path) \(cause) If you cannot recover the image, run \
-                    `ovm vm stop \(image.machineName) --force`, then start the machine. The guest loses its unsaved data.
+                    `ovm vm stop \(image.machineName) --force`, then start the machine. The guest will then lose its unsaved data.
                     """)
         }
         defer { close(descriptor) }

@@ -147,7 +147,7 @@ struct DiskSpecificationReader {
         } else {
             throw refusal(
                 cause: "The disk has an extra parameter, \(DisplayText.quoted(value)).",
-                cure: "Write only TARGET,FORMAT,VDEV,ACCESS. If the path has a comma, write the path last, as target=PATH.")
+                cure: "A disk has the form TARGET,FORMAT,VDEV,ACCESS. If your path contains a comma, put target=PATH at the end instead.")
         }
     }
 

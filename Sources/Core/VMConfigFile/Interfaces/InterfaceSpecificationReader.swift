@@ -102,7 +102,7 @@ struct InterfaceSpecificationReader {
                 cure: "Write six hexadecimal bytes, such as 00:16:3e:00:00:01.")
         }
         if address.isMulticast {
-            note("The MAC address \(address) is a multicast address, which no network card has. The first byte must be even.")
+            note("The MAC address \(address) is a multicast address. Choose an address that begins with 00:16:3e.")
         }
         return address
     }

@@ -12,7 +12,7 @@ struct SimulateCommand: AsyncParsableCommand {
             that no virtual machine runs on two servers at once.
 
             The simulated faults include lost and late messages, crashes, power failures, network partitions, hypervisor errors, wrong \
-            clocks and disk failures. The simulation also starts virtual machines directly on a server, as `xl create` would. Simulated \
+            clocks and disk failures. Some simulated guests are also started without the pool's knowledge, as with `xl create`. Simulated \
             clients create, clone, resize and delete disks on shared storage.
 
             Each seed gives one reproducible run. If a guarantee is broken, the command stops with exit status 1, and prints the command \

@@ -138,7 +138,7 @@ package enum MachineText {
 
     /// The warning before a viewer waits for the display of a machine that has no domain; nil if it has one.
     package static func warning(beforeDisplayOf machine: MachineDocument) -> String? {
-        guard machine.server == nil || machine.status == "Suspended" else { return nil }
+        guard machine.server == nil else { return nil }
         let command = machine.status == "Suspended" ? "resume" : "start"
         return "\(machine.name) is not running, so it has no display yet. Run `ovm vm \(command) \(machine.name)` before you connect."
     }

@@ -29,11 +29,11 @@ package enum DeclarationText {
         let name = TextTable.printable(server.name)
         var lines = [
             lastSign.map { "Server \(name) has been silent since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
-                ?? "The pool's stored events do not show when it last had contact with server \(name)."
+                ?? "The time of the last contact with server \(name) is unknown."
         ]
         if server.status == "blocked" {
             if lastSign == nil { lines = [] }
-            lines.append("Server \(name) is probably on, because its agent was able to send a report. See `ovm server show \(name)`.")
+            lines.append("Server \(name) is probably still running, because its agent has contacted the pool. See `ovm server show \(name)`.")
         }
         if server.machineCount == 0 {
             lines.append("The pool has no virtual machines on server \(name).")
@@ -51,7 +51,7 @@ package enum DeclarationText {
     /// The advice after the operator has not confirmed the declaration, or if there is no terminal to ask on.
     package static func unconfirmed(_ server: ServerDocument) -> String {
         let name = TextTable.printable(server.name)
-        return "Nothing was changed. If you have verified that server \(name) is off, confirm with --yes \(name)."
+        return "Nothing was changed. If you have verified that server \(name) is off, repeat the command with `--yes \(name)`."
     }
 
     /// The result.

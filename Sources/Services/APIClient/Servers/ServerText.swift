@@ -58,7 +58,7 @@ package enum ServerText {
     package static func warning(ofServersLeft count: Int) -> String? {
         guard count < 3 else { return nil }
         return """
-            The pool has only \(count == 1 ? "1 server" : "\(count) servers") left. With fewer than 3 servers, the pool accepts no \
+            The pool now has only \(count == 1 ? "1 server" : "\(count) servers"). With fewer than 3 servers, the pool accepts no \
             changes while a server is down. To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
             """
     }

@@ -388,7 +388,7 @@ extension OpenAPIDocument {
             "EventList",
             """
             Events after an index. Send `through` as `since` to get the following events. \
-            `tagsMissingThrough`: the pool has deleted its tag events up to this index, so they are missing.
+            `tagsMissingThrough`: changes of tags up to this index are missing, because the pool no longer stores them.
             """,
             [Property("events", .list(.named("Event"))), Property("through", .integer), .optional("tagsMissingThrough", .integer)]),
     ]

@@ -47,7 +47,7 @@ enum OpenAPIProblems {
                     cause: "The identity provider at login.example.org:443 cannot be used. No complete answer arrived within 4 s."))
         case .elsewhere: elsewhere(operation)
         case .notReady where operation.path == "/v1/usage": PoolAPI.withoutUsage(of: "beta")
-        case .notReady: PoolAPI.withoutServer("The task waits for a server with the role `utility` and access to repository \"main\".")
+        case .notReady: PoolAPI.withoutServer("The task waits for a server that has the role `utility` and can access repository \"main\".")
         case .storageUnavailable: APIRefusal(VolumeError(.full, "The storage is full. Delete unused disks or ISO files, then try again."))
         case .internalError:
             APIRefusal(

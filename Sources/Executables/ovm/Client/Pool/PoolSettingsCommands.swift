@@ -40,7 +40,7 @@ struct PoolSetCommand: AsyncParsableCommand {
 
             By default, only administrators can attach disks from outside the pool's repositories. After `--release /OVS/users`, accounts \
             with the role `user` or `manager` can also attach the files in that folder. \
-            They can then read and overwrite these files, so keep only their disks there.
+            These accounts can then read and overwrite every file in the folder, so store nothing private there.
 
             --unrelease undoes a --release. Disks that are already attached stay attached.
 
