@@ -49,18 +49,16 @@ struct ExplanationTextTests {
         #expect(explanation.names.isEmpty)
     }
 
-    @Test("the reasons of the servers are listed once, one line each")
+    @Test("the reasons of the servers are listed once, one line each, before the advice")
     func reasons() {
         var problem = ProblemDocument(
             .noPlacement, cause: "No server can take virtual machine web01. Server alpha is in maintenance.", cure: "End it.")
         let refusal = RefusalDocument(type: "in-maintenance", message: "alpha is in maintenance.")
         problem.servers = [ServerExplanationDocument(server: "alpha", score: nil, shares: nil, refusal: refusal)]
-        let found = ExplanationText.refusals(in: problem)
+        let found = ExplanationText.refusalLines(of: problem)
         problem.detail = "Virtual machine web01 cannot migrate to alpha, which is in maintenance. Choose another: `ovm vm ls`."
 
-        let single = ExplanationText.refusals(in: problem)?.sentence
-        #expect(found?.sentence == "No server can take virtual machine web01. End it.")
-        #expect(found?.reasons == ["alpha is in maintenance."])
-        #expect(single == nil)
+        #expect(found == ["No server can take virtual machine web01.", "  alpha is in maintenance.", "End it."])
+        #expect(ExplanationText.refusalLines(of: problem) == nil)
     }
 }

@@ -113,7 +113,7 @@ struct FailoverClientTests {
 
         #expect(error?.exitCode == 3)
         #expect(error?.message.contains(gone.address.description) == true)
-        #expect(error?.lines.count == 2 && error?.lines.last == "  \(gone.address): Connection refused.")
+        #expect(error?.lines.count == 3 && error?.lines[1] == "  \(gone.address): Connection refused.")
         await client.shutdown()
     }
 

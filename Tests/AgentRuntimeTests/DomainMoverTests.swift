@@ -181,12 +181,12 @@ struct DomainMoverTests {
     @Test("a send fails if the other end does not confirm the last bytes, even if the hypervisor is done")
     func needsTheLastWord() async throws {
         let (hypervisor, ways) = (MovingHypervisor(), FakeWays())
-        ways.stream.failFinish(TransferFailure("Server xen2 has accepted no data for 30 s."))
+        ways.stream.failFinish(TransferFailure("Server xen2 has accepted no migration data for 30 s."))
 
         let result = await perform(try Self.sending(), hypervisor, ways)
 
-        #expect(result == .failed(cause: "Server xen2 has accepted no data for 30 s."))
-        #expect(ways.stream.closings == [TransferFailure("Server xen2 has accepted no data for 30 s.")])
+        #expect(result == .failed(cause: "Server xen2 has accepted no migration data for 30 s."))
+        #expect(ways.stream.closings == [TransferFailure("Server xen2 has accepted no migration data for 30 s.")])
     }
 
     @Test("a receive waits for the stream and reads all bytes; the other end gets the cause of a failure")
@@ -250,8 +250,8 @@ struct DomainMoverTests {
         #expect(!isOver.withLock { $0 })
         hypervisor.holds = false
 
-        #expect(await result == .failed(cause: "The migration was cancelled."))
-        #expect(ways.stream.closings.first == TransferFailure("The migration was cancelled.") && !ways.stream.isFinished)
+        #expect(await result == .failed(cause: "An agent interrupted the transfer."))
+        #expect(ways.stream.closings.first == TransferFailure("An agent interrupted the transfer.") && !ways.stream.isFinished)
     }
 
     @Test("the loop cancels only the operation that the core names")
@@ -270,7 +270,7 @@ struct DomainMoverTests {
         #expect(ways.stream.closings.isEmpty)
         await scene.loop.perform([.cancel(DomainOperationID(900))])
         try await LoopScene.eventually("the stream to be closed") { !ways.stream.closings.isEmpty }
-        #expect(ways.stream.closings.first == TransferFailure("The migration was cancelled."))
+        #expect(ways.stream.closings.first == TransferFailure("An agent interrupted the transfer."))
         #expect(await scene.read() == "")
 
         scene.loop.stop()

@@ -113,6 +113,18 @@ struct WebSocketFramingTests {
         #expect(refused.ends.told.first?.cause == .lost(cause: "The agent has gone."))
     }
 
+    @Test("a console that is closed for a lost permission or for a limit does not count as a broken connection")
+    func farewellKinds() throws {
+        let forbidden = try Scene(.client)
+        let full = try Scene(.client)
+
+        try forbidden.receive(frame(0x88, [0x03, 0xF0] + Array("You may not.".utf8), isMasked: false))
+        try full.receive(frame(0x88, [0x03, 0xF5] + Array("There are 64.".utf8), isMasked: false))
+
+        #expect(forbidden.ends.told.first?.cause == .notAllowed(cause: "You may not."))
+        #expect(full.ends.told.first?.cause == .tooMany(cause: "There are 64."))
+    }
+
     @Test("a long cause is shortened to fit into a close frame, without splitting a character")
     func longReason() throws {
         let scene = try Scene()

@@ -235,7 +235,7 @@ struct ConsoleCommandTests {
         kill(agent, SIGKILL)
 
         #expect(try session.status() == 1)
-        let sentence = "ovm: The connection to server \(server), which runs the virtual machine, was lost. Open the console again"
+        let sentence = "ovm: The connection to server \(server), which runs the virtual machine, was lost. Connect again"
         #expect(session.shown.contains(sentence) && session.shown.hasSuffix(".\n"), "\(session.shown)")
     }
 

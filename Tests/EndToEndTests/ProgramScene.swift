@@ -182,9 +182,12 @@ extension ProgramScene.Outcome {
     /// Whether the command was refused with one line on standard error: one sentence for the cause, one for the remedy.
     var isOneSentenceOfEach: Bool { status == 1 && saysCauseAndCure }
 
-    /// Whether standard error has one line with a sentence for the cause and one for the remedy. Indented details may follow.
+    /// Whether standard error has a sentence for the cause and one for the remedy. They are on one line, or indented details are between
+    /// them.
     var saysCauseAndCure: Bool {
-        let line = errors.split(separator: "\n").filter { !$0.hasPrefix("  ") }.joined(separator: "\n")
-        return line.hasPrefix("ovm: ") && !line.contains("\n") && line.components(separatedBy: ". ").count >= 2
+        let lines = errors.split(separator: "\n")
+        let main = lines.filter { !$0.hasPrefix("  ") }
+        let line = main.joined(separator: " ")
+        return line.hasPrefix("ovm: ") && main.count <= (main.count < lines.count ? 2 : 1) && line.components(separatedBy: ". ").count >= 2
     }
 }

@@ -236,7 +236,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             #expect(told == "Server server2 aborted the transfer. There is no memory.")
 
             let second = try await scene.way(machine: 8)
-            second.near.close(TransferFailure("The migration was cancelled."))
+            second.near.close(TransferFailure("An agent interrupted the transfer."))
             #expect(await failure { try await second.far.read() } == "Server server1 aborted the transfer. The migration was cancelled.")
 
             async let third = scene.receiving.network.awaitTransfer(try Scene.transfer(with: 1, machine: 9))
@@ -313,7 +313,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
     func refusesTheWrongOne() async throws {
         try await Scene.with { scene in
             let refusal = PeerFrame.transferEnd(
-                TransferFailure("The virtual machine was expected from a different source server."))
+                TransferFailure("The data of the virtual machine came from the wrong server."))
             let (there, here) = (try Scene.transfer(with: 2), try Scene.transfer(with: 1))
             let early = try await scene.intruder(3)
             try early.send(scene.call(as: 3))
@@ -425,7 +425,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let piece = [UInt8](repeating: 7, count: 256 * 1_024)
             var told: String?
             while told == nil { told = await failure { try await near.write(piece) } }
-            #expect(told == "Server server2 has accepted no data for 0 s.")
+            #expect(told == "Server server2 has accepted no migration data for 0 s.")
             withExtendedLifetime(far) {}
 
             async let awaited = scene.receiving.network.awaitTransfer(try Scene.transfer(with: 1, machine: 8))

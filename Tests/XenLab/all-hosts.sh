@@ -34,8 +34,8 @@ if [ "$THOROUGH" = 1 ]; then
   second=$?
   ./xendomains.sh "$program" || second=$?
 else
-  # With two lanes on two cores, each step may have to wait twice as long.
-  BOUND=${BOUND:-900} PATIENCE=${PATIENCE:-180}
+  # The lanes run up to four emulators on two cores. On a slow computer, a single migration then takes five minutes.
+  BOUND=${BOUND:-2400} PATIENCE=${PATIENCE:-400}
   one &
   first=$!
   several

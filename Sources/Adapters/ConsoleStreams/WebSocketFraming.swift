@@ -101,8 +101,7 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         var data = frame.unmaskedData
         let code = data.readWebSocketErrorCode() ?? .normalClosure
         let reason = data.readString(length: data.readableBytes) ?? ""
-        let isUsual = code == .normalClosure || code == .goingAway
-        let cause = isUsual ? nil : ConsoleFailure.lost(cause: reason.isEmpty ? "The console connection was closed." : reason)
+        let cause = Self.failure(of: code, reason.isEmpty ? "The console connection was closed." : reason)
         context.fireUserInboundEventTriggered(ConsoleEnded(cause))
         sayFarewell(code, "", context)
         context.close(promise: nil)
@@ -178,6 +177,16 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         // 1013 means "try again later". It comes from the registry of RFC 6455.
         case .tooMany: .unknown(1_013)
         case .notRunning, .noConsole, .noDisplay, .noLog, .faulty, .lost: .unexpectedServerError
+        }
+    }
+
+    /// The reverse of `code(of:)`. The kind of the failure decides which advice the user gets.
+    private static func failure(of code: WebSocketErrorCode, _ reason: String) -> ConsoleFailure? {
+        switch code {
+        case .normalClosure, .goingAway: nil
+        case .policyViolation: .notAllowed(cause: reason)
+        case .unknown(1_013): .tooMany(cause: reason)
+        default: .lost(cause: reason)
         }
     }
 

@@ -38,7 +38,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
             "The name \(name.debugDescription) is neither a DNS name nor an IP address. Use a valid host in the option `--query`."
         case .keyFileUnsafe(let path, let reason):
             """
-            The private key \(path) \(reason). Correct this with `chown` and `chmod 600`. \
+            The private key \(path) \(reason). \
             If other users can log in to this server, also create a new key, because they may have copied this one.
             """
         case .fileFailed(let path, let operation, let errno):

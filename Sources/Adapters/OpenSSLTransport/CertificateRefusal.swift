@@ -46,7 +46,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .notVerified(_, _, let reason):
             "The remote server's certificate could not be verified (\(reason)). Check that this is a server of your pool."
         case .noIdentity:
-            "The certificate belongs to neither a server nor an account of a pool. Use a certificate that this pool issued."
+            "The other side's certificate is not an ovm certificate. That side needs a certificate from this pool."
         case .foreignPool(let identity):
             "The certificate belongs to another server pool (\(identity)). Use a certificate that this pool issued."
         case .wrongRole(let identity):

@@ -46,10 +46,12 @@ package enum SecretFile {
     private static func checkSecret(_ status: stat, path: String) throws(CertificateError) {
         let mode = status.st_mode & 0o7777
         guard status.st_uid == geteuid() else {
-            throw .keyFileUnsafe(path: path, reason: "belongs to user \(status.st_uid), but this program runs as user \(geteuid())")
+            throw .keyFileUnsafe(
+                path: path,
+                reason: "belongs to user ID \(status.st_uid), but ovm runs with user ID \(geteuid()). Run ovm as the file's owner")
         }
         guard mode & ~secretMode == 0 else {
-            throw .keyFileUnsafe(path: path, reason: "has mode 0\(String(mode, radix: 8)) instead of 0600")
+            throw .keyFileUnsafe(path: path, reason: "has mode 0\(String(mode, radix: 8)) instead of 0600. Run `chmod 600 \(path)`")
         }
     }
 

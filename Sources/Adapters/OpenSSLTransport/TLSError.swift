@@ -40,7 +40,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .handshakeTimedOut(let time):
             "The other side did not finish the TLS handshake within \(time). Check the network and the agent on the other side."
         case .closedDuringHandshake:
-            "The other side closed the connection during the TLS handshake. Check that its agent runs and that the port is right."
+            "The other side closed the connection during the TLS handshake. Look for the cause in the log of the other side."
         case .truncated:
             "The connection was cut off, so some data may be missing. Check that the other side is still running."
         case .protocolViolated(let queue):

@@ -20,7 +20,7 @@ extension SQLitePoolStorage {
         guard try !files.exist() else {
             throw .cannotOpen(
                 path: path,
-                reason: "ovm must create a new database there, but files of an old one are in the way. Move them to another folder.")
+                reason: "Its files are left over from an earlier pool. Move \(path)* to another folder.")
         }
         let draft = StorageFiles(path: path + ".new")
         try draft.remove()

@@ -70,7 +70,7 @@ package struct RunCounter: Hashable, Sendable {
         guard FileManager.default.fileExists(atPath: file) else { return 0 }
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
-            throw .refused(operation: "use the counter file", path: file, reason: "it is damaged")
+            throw .refused(operation: "read the counter in", path: file, reason: "the file does not contain a valid number")
         }
         return number
     }

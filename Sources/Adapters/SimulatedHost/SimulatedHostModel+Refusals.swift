@@ -53,11 +53,12 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration is below zero or longer than a day."
         case .notEnded(let number):
-            "The memory of domain \(number) can be dumped only after a crash or shutdown, and before the domain is destroyed."
+            "The guest's memory cannot be dumped, because its domain (ID \(number)) is still running or is already gone."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
-        case .suspendCutShort(let number): "The agent stopped while domain \(number) was being suspended, so the guest was resumed."
+        case .suspendCutShort(let number):
+            "The suspend was aborted, because the agent stopped. The guest (domain \(number)) is running again."
         case .noSuchImage(let path):
-            "The image \(path) was deleted, perhaps by an earlier resume. Discard the saved memory: `ovm vm stop NAME --force`."
+            "The image \(path) is missing. To boot the guest instead, run `ovm vm stop NAME --force`, then start it."
         case .anotherDomainCame: "The received domain is not the expected one."
         case .deviceTaken(let device, let number): "Domain \(number) already has another device \(device)."
         case .noSuchDrive(let device, let number): "Domain \(number) has no drive \(device)."

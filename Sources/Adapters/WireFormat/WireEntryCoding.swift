@@ -50,7 +50,7 @@ extension RaftEntry {
         do {
             wire = try WireEntry(serializedBytes: bytes, options: PeerFrameCoding.decodingOptions)
         } catch {
-            throw WireError("The message contains a damaged pool change.")
+            throw WireError("A part of the message is damaged.")
         }
         if wire.holdsUnknownFields { throw .unknownField }
         self = try wire.model(bytes: bytes)

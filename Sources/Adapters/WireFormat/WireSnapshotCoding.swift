@@ -43,7 +43,7 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         } catch let error as PoolStateRestoringError {
             throw refusal(error.message)
         } catch {
-            throw refusal("The data is damaged.")
+            throw refusal("The data has an unknown format.")
         }
     }
 

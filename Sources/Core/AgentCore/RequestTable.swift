@@ -83,7 +83,7 @@ struct RequestTable: Sendable {
     private static func answer(_ outcome: CommandOutcome, at index: LogIndex) -> WriteAnswer {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
         return .unknown(
-            cause: "a second agent is using this server's identity")
+            cause: "two agents claim to be this server, so the answer was lost")
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

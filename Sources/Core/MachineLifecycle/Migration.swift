@@ -21,8 +21,7 @@ extension VirtualMachine {
                 .machineStateForbids,
                 """
                 Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
-                Start the agents on the servers of those migrations, then try again. \
-                `ovm vm show \(name)` lists those servers.
+                The cleanup waits for agents that are down. `ovm vm show \(name)` lists their servers. Start those agents, then try again.
                 """)
         }
     }

@@ -173,7 +173,7 @@ extension PlacementRefusal {
         case .storageNotMounted(let root):
             return """
                 Mount \(root), or wait until that storage responds. The pool will then start the machine automatically. \
-                Only this automatic start waits for the mount. To cancel the automatic start, run `ovm vm stop \(machine)`.
+                To cancel that automatic start, run `ovm vm stop \(machine)`.
                 """
         default: return nil
         }

@@ -47,7 +47,7 @@ extension PoolState {
         guard let role else {
             return Refused(
                 .notAllowed,
-                "\(entry.principal.subject) has no permission for this change. Ask someone with an administrator account in the pool.")
+                "\(entry.principal.subject) has no permission for this change. Only an administrator account can make it.")
         }
         return Refused(
             .notAllowed,

@@ -41,10 +41,9 @@ extension PoolState {
         let released = self.settings.releasedPaths
         var sentences = ["Only an administrator may use \(Self.list(foreign)) as a disk."]
         if !settings.isEmpty { sentences.append("These settings also need an administrator: \(Self.list(settings)).") }
-        if !released.isEmpty { sentences.append("You can use disks in \(Self.list(released)).") }
-        if !repositories.isEmpty { sentences.append("To get a new disk, run `ovm disk create`.") }
-        sentences.append(
-            "An administrator can attach this disk for you, or allow its path with `ovm pool set --release PATH`.")
+        sentences.append("Ask an administrator to make this change, or to allow the path with `ovm pool set --release PATH`.")
+        if !released.isEmpty { sentences.append("You can already use disks in \(Self.list(released)).") }
+        if !repositories.isEmpty { sentences.append("To get a new disk instead, run `ovm disk create`.") }
         throw Refused(.administratorNeeded, sentences.joined(separator: " "))
     }
 

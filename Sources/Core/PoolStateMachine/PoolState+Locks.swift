@@ -44,8 +44,7 @@ extension MachineRequest {
         case .reboot: "rebooted"
         case .pause: "paused"
         case .suspend: "suspended"
-        case .change, .changeDevice: "changed"
-        case .resetStatus: "reset from the status Error"
+        case .change, .changeDevice, .resetStatus: "changed"
         case .delete: "deleted"
         case .start, .unpause, .resume, .migrate, .putTag, .deleteTag, .openConsole, .lock, .assign: nil
         }

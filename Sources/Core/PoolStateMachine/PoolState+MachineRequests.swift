@@ -83,7 +83,8 @@ extension PoolState {
             if machine.placement.map({ !without.contains($0.server) }) ?? true {
                 // The refusal of a real start advises a reboot, which nobody wants who only asks for an explanation.
                 guard machine.status != .running else {
-                    throw Refused(.machineStateForbids, "Virtual machine \(machine.name) already runs on server \(serverName(of: machine)).")
+                    throw Refused(
+                        .machineStateForbids, "Virtual machine \(machine.name) already runs on server \(serverName(of: machine)).")
                 }
                 try machine.require(machine.status == .suspended ? .resume : .start, directory)
             }

@@ -14,8 +14,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The configuration does not contain \(PoolLimits.bounded(path)), the path of the new \(volume.mention). Add a disk with \
-                    this path to the configuration.
+                    The configuration does not contain \(PoolLimits.bounded(path)), the path of the new \(volume.mention). \
+                    List this path under `disk` in the configuration.
                     """)
             }
             guard volume.kind == .disk || volume.kind == .iso && !disk.access.isWritten else {

@@ -44,7 +44,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). This request works only if `kind` is \
+            \(kind.subject(name)) cannot be \(deed). Set the request's field `kind` to \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
@@ -69,8 +69,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). Copy it to \
-                    \(original.kind.nounWithArticle) instead.
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). \
+                    The copy must also be \(original.kind.nounWithArticle).
                     """)
         }
         let wanted = size ?? original.size

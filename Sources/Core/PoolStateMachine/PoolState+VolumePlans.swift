@@ -90,8 +90,8 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            The pool would store "\(volume.name)" as \(PoolLimits.bounded(path)), but a virtual machine already has a disk with that \
-            path. Choose another name.
+            The name that you chose leads to the file \(PoolLimits.bounded(path)), but a virtual machine already uses that file. \
+            Choose another name.
             """)
     }
 
@@ -106,12 +106,12 @@ extension PoolState {
             guard let amount = needed[id], amount > .zero, let repository = repositories[id], let space = space(of: repository),
                 amount > space.available
             else { continue }
-            let reserved = space.reserved > .zero ? ", and unfinished tasks need \(space.reserved) of that" : ""
+            let reserved = space.reserved > .zero ? " Another \(space.reserved) is reserved for unfinished tasks." : ""
             throw Refused(
                 .storageFull,
                 """
-                Repository "\(repository.name)" has \(space.free) free\(reserved). This request needs \(amount). Delete disks or ISO files \
-                there to free space. `ovm storage ls` shows the free space of all repositories.
+                This request needs \(amount), but repository "\(repository.name)" has only \(space.available) available.\(reserved) \
+                Delete disks or ISO files there to free space. `ovm storage ls` shows the free space of all repositories.
                 """)
         }
     }
@@ -135,7 +135,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The size of "\(name)" would be \(size). The pool allows only sizes from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
+                "\(name)" would be too \(size > .zero ? "large" : "small"). \
+                The size must be from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
                 """)
         }
     }

@@ -387,7 +387,7 @@ extension RaftNode {
         guard role == .leader, let write = storage.oldestSequence, leading.noticedStall != write else { return }
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
-            return effects.append(.notice("The pool accepts no changes, because the disk of this server hangs. This is the only voting server. Check the disk."))
+            return effects.append(.notice("The disk of this server hangs, so the pool accepts no changes. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

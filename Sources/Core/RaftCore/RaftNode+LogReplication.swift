@@ -175,7 +175,8 @@ extension RaftNode {
         guard hearLeader(sender) else { return }
         guard !contradictsCommitted(previousIndex, previousTerm, entries) else {
             return effects.append(
-                .peerNotice(sender, "sent changes that contradict this server's pool database (term \(term)). The changes were ignored."))
+                .peerNotice(
+                    sender, "sent changes that contradict this server's pool database (Raft term \(term)). The changes were ignored."))
         }
         // Every later leader has the entries that are committed here (leader completeness, Raft §5.4.3).
         guard previousIndex <= commitIndex || log.term(at: previousIndex) == previousTerm else {

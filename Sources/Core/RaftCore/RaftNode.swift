@@ -356,7 +356,8 @@ extension RaftNode {
     /// - Returns: whether the sender is the leader of this term.
     mutating func hearLeader(_ sender: ServerID) -> Bool {
         guard role != .leader, leaderOfTerm == nil || leaderOfTerm == sender else {
-            effects.append(.peerNotice(sender, "claims to be the master in term \(term), but was not elected. Its message was ignored."))
+            effects.append(
+                .peerNotice(sender, "claims to be the master, but was not elected (Raft term \(term)). Its message was ignored."))
             return false
         }
         if role != .follower || leader != sender { follow(sender, in: term) }

@@ -144,7 +144,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .tooMany: "Close another console, or try again later."
         case .notAllowed: "Log in again with an account that may open this console."
         case .faulty: "Fix the cause, then try again."
-        case .lost: "Open the console again. If that fails, check the servers with `ovm server ls`."
+        case .lost: "Connect again. If that fails, check the servers with `ovm server ls`."
         }
     }
 

@@ -83,7 +83,7 @@ package enum StorageError: Error, Hashable, Sendable {
         case .inputOutput(let path, let code):
             """
             The disk refused a write to the pool database \(path) (SQLite code \(code)). \
-            Earlier writes may be lost. Check the disk before you restart the agent.
+            Earlier writes may be lost. Check the disk, then restart the agent.
             """
         case .refusedBefore(let path, let mark):
             """
@@ -109,7 +109,7 @@ package enum StorageError: Error, Hashable, Sendable {
         case .inUse(let path):
             "The pool database \(path) is in use by another process. Stop the agent that already uses this data directory."
         case .cannotOpen(let path, let reason):
-            "The pool database \(path) cannot be opened. \(reason) Try again after you have fixed this."
+            "The pool database \(path) cannot be opened. \(reason) Then try again."
         }
     }
 }

@@ -18,7 +18,8 @@ package enum ClientError: Error, Hashable, Sendable {
     case badRequest(cause: String)
 
     private static let noMaster = "No Server Pool Master can be reached."
-    private static let cureOfNoMaster = "More than half of the agents must run. Check each with `systemctl status ovm-agent`."
+    private static let cureOfNoMaster =
+        "If agents are down, start them: `systemctl start ovm-agent`. The pool needs more than half of its agents."
 
     /// One line, with one or more sentences for the cause and one for the remedy.
     package var message: String {
@@ -41,7 +42,7 @@ package enum ClientError: Error, Hashable, Sendable {
     /// The message for places that can show several lines. Each server that was tried has its own line.
     package var lines: [String] {
         guard case .unreachable(let cause) = self else { return [message] }
-        return ["\(Self.noMaster) \(Self.cureOfNoMaster)"] + cause.split(separator: "\n").map { "  \($0)" }
+        return [Self.noMaster] + cause.split(separator: "\n").map { "  \($0)" } + [Self.cureOfNoMaster]
     }
 
     /// The exit status of a command: 1 refused, 3 no master reachable, 4 outcome unknown.

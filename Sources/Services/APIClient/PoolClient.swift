@@ -91,7 +91,7 @@ package struct PoolClient: Sendable {
         do {
             return try decode(type, from: response)
         } catch {
-            throw .outcomeUnknown(cause: "The pool accepted the request, but its answer cannot be read.")
+            throw .outcomeUnknown(cause: "The pool's answer cannot be read.")
         }
     }
 }

@@ -96,7 +96,7 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         case .unknownKey: "The ID token is signed with a key that the identity provider has not published."
         case .wrongSignature: "The signature of the ID token is wrong."
         case .otherIssuer: "The ID token's issuer does not match the one in sso.json."
-        case .otherAudience: "The ID token was not issued for the `clientID` in sso.json."
+        case .otherAudience: "The ID token is meant for another application (it does not match `clientID` in the server's sso.json)."
         case .noSubject: "The subject in the ID token is empty, or longer than 255 bytes."
         case .expired: "The ID token has expired, or the clocks of this server and the identity provider differ."
         case .notYetValid:

@@ -75,7 +75,7 @@ extension PeerNetwork {
         case .success(let channel):
             // The connection may already be closed again.
             guard let id = connections.first(where: { $0.value.channel === channel })?.key else {
-                return attemptFailed(route, "the server closed the connection at once")
+                return attemptFailed(route, "that server hung up as soon as this agent connected")
             }
             outgoing[route]?.state = .introducing(id)
         case .failure(let error): attemptFailed(route, Self.describe(error))

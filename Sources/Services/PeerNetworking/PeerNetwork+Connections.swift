@@ -165,11 +165,12 @@ extension PeerNetwork {
         guard let cause = connection.cause, !isClosing else { return }
         let (isAdmitted, suppressed) = lines.admit(at: .now())
         guard isAdmitted else { return }
-        var metadata: Logger.Metadata = ["from": "\(connection.channel.remoteAddress?.description ?? "unknown")"]
+        let address = connection.channel.remoteAddress?.ipAddress ?? "an unknown address"
+        var metadata: Logger.Metadata = [:]
         if let server = connection.server { metadata["server"] = "\(server)" }
         if suppressed > 0 { metadata["unlogged"] = "\(suppressed)" }
         log.log(
             level: connection.isIntroduced && connection.refusal == nil ? .info : .warning,
-            "An incoming connection ended. \(Self.sentence(cause))", metadata: metadata)
+            "A connection from \(address) to this agent ended. \(Self.sentence(cause))", metadata: metadata)
     }
 }

@@ -12,7 +12,7 @@ import WireFormat
 extension PeerNetwork: ConsoleGateway {
     package func open(_ request: ConsoleRequest, on server: ServerID) async throws(ConsoleFailure) -> any ConsoleStream {
         guard !isClosing, let peer = peers[server] else {
-            throw .lost(cause: "This agent does not know the address of server number \(server), which runs the virtual machine.")
+            throw .lost(cause: "The address of the virtual machine's server is not known yet.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             throw .lost(cause: "Server \(peer.name) has the invalid address \(peer.address). Use HOST:PORT, with a port from 1 to 65535.")

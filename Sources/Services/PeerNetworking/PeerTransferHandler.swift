@@ -286,7 +286,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         if isWaiting, NIODeadline.now() - lastMove >= .nanoseconds(limits.transferStandstill.wholeNanoseconds) {
             let time = limits.transferStandstill.components.seconds
             return fail(
-                isSender ? "\(other) has accepted no data for \(time) s." : "\(other) has sent nothing for \(time) s.")
+                isSender ? "\(other) has accepted no migration data for \(time) s." : "\(other) has sent no migration data for \(time) s.")
         }
         if isSender, question == nil, finisher == nil, writers.isEmpty, !hasWritten {
             writeBytes([], context)

@@ -12,7 +12,7 @@ struct Systemctl: Sendable {
         let process = Process()
         process.executableURL = URL(filePath: program)
         process.arguments = arguments
-        do { try process.run() } catch { return "\(program) cannot be run" }
+        do { try process.run() } catch { return "ovm could not start \(program)" }
         process.waitUntilExit()
         return process.terminationStatus == 0 ? nil : "systemctl ended with status \(process.terminationStatus)"
     }

@@ -9,7 +9,9 @@ struct PackageManifest {
     private let entries: [(algorithm: RunningDigest.Algorithm, file: String, digest: String)]
 
     init(_ manifest: ForeignBytes) throws(VolumeError) {
-        guard manifest.length <= Self.longest else { throw manifest.refusal("(the list of checksums in the OVA file) is too large", Self.advice) }
+        guard manifest.length <= Self.longest else {
+            throw manifest.refusal("(the list of checksums in the OVA file) is too large", Self.advice)
+        }
         let text = String(decoding: try manifest.bytes(at: 0, count: Int(manifest.length)), as: UTF8.self)
         var entries: [(RunningDigest.Algorithm, String, String)] = []
         for line in text.split(whereSeparator: \.isNewline) where !line.allSatisfy(\.isWhitespace) {

@@ -36,7 +36,9 @@ enum PackageReader {
 
     private static func read(_ descriptor: ForeignBytes) throws(VolumeError) -> MachineDescriptor {
         let advice = "Export the machine again, or upload only its disk images."
-        guard descriptor.length <= longestDescriptor else { throw descriptor.refusal("(the description in the OVA file) is too large", advice) }
+        guard descriptor.length <= longestDescriptor else {
+            throw descriptor.refusal("(the description in the OVA file) is too large", advice)
+        }
         let bytes = try descriptor.bytes(at: 0, count: Int(descriptor.length))
         let envelope: XMLElement
         do throws(XMLReader.Mistake) { envelope = try XMLReader.read(bytes) } catch {

@@ -33,7 +33,9 @@ enum DownloadAddress {
             next = entry.pointee.ai_next
         }
         guard !addresses.isEmpty else {
-            throw .other("Downloads from \(host) are not allowed, because that address is local to the server. Put the file on another web server, or upload it.")
+            throw .other(
+                "Downloads from \(host) are not allowed, because that address is local to the server. Put the file on another web server, or upload it."
+            )
         }
         return addresses
     }

@@ -64,7 +64,7 @@ package struct DiskFailure: Error, Hashable, Sendable {
     }
 
     fileprivate init(notFlushed path: String, _ code: Int32) {
-        reason = "The server that ran the guest could not flush \(path) to the storage: \(String(cString: strerror(code)))."
+        reason = "The cached writes to \(path) could not be saved: \(String(cString: strerror(code)))."
         isFinal = true
     }
 }

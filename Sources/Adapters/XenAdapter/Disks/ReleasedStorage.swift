@@ -21,12 +21,12 @@ package struct ReleasedStorage: Sendable {
             guard paths.compactMap(Self.resolved).contains(where: { StoragePath.isAt(target, orBelow: $0) }) else {
                 throw XenRefusal(
                     cause: "The disk \(path) is a link to a file outside the folders that users may use.",
-                    cure: "Ask an administrator to put the file's real path into the vm.cfg.")
+                    cure: "Only an administrator can attach that file, by its real path.")
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) must be a regular file, because its folder is open to users.",
-                    cure: "To use a device, ask an administrator to attach it by its path in /dev.")
+                    cause: "The disk \(path) is a device or another special file, which users may not attach.",
+                    cure: "Ask an administrator to attach the device by its path in /dev.")
             }
         }
     }

@@ -24,6 +24,6 @@ struct XenFailure: Error, Hashable, Sendable {
         reason = log.map { "libxl reported: \($0) (\(name))." } ?? "libxl returned \(name) without details."
     }
 
-    /// The failure and its reason, in whole sentences.
-    var sentence: String { "Xen could not \(action). \(reason)" }
+    /// The failure and its reason, in whole sentences. Only a failure of libxl is blamed on Xen.
+    var sentence: String { "\(code == nil ? "The agent" : "Xen") could not \(action). \(reason)" }
 }

@@ -91,7 +91,7 @@ package struct XenDomainPlan: Hashable, Sendable {
     private static func refuseZeroBytes(in configuration: DomainConfiguration) throws(XenRefusal) {
         for assignment in configuration.assignments where hasZeroByte(assignment.value) {
             throw XenRefusal(
-                cause: "The value of `\(assignment.key)` in line \(assignment.position.line) contains a zero byte.",
+                cause: "The value of `\(assignment.key)` in line \(assignment.position.line) of the vm.cfg contains a zero byte.",
                 cure: "Remove the zero byte.")
         }
     }

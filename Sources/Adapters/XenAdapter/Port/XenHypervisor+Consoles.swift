@@ -82,7 +82,7 @@ extension XenHypervisor: ConsolePort {
                     channel.eventLoop.makeCompletedFuture { try ChannelConsoleStream(on: channel, lostCause: nil) }
                 }
         } catch {
-            throw .lost(cause: "The domain's VNC server does not answer on \(address.host) port \(address.port).")
+            throw .lost(cause: "The display does not answer on the virtual machine's server (VNC port \(address.port)).")
         }
     }
 }

@@ -45,7 +45,7 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
-            let tooEarly = "The agent dumps a guest only after a crash or shutdown, but this guest is still alive."
+            let tooEarly = "The guest is still running, and only a halted guest can be dumped."
             throw XenFailure(what, reason: info.dying ? "The domain was destroyed before the dump was complete." : tooEarly)
         }
         return info.current_memkb * 1_024

@@ -21,7 +21,9 @@ extension XenHypervisor {
     private func settle(_ path: String, _ what: String) throws(XenFailure) {
         do throws(DiskFailure) { try DiskCache.sync(path) } catch {
             guard error.isFinal else { throw XenFailure(what, reason: error.reason) }
-            log.error("The last writes to the disk \(path) are lost. \(error.reason) Repair the storage. Then check the file system on this disk.")
+            log.error(
+                "The last writes to the disk \(path) are lost. \(error.reason) Repair the storage. Then check the file system on this disk."
+            )
         }
     }
 

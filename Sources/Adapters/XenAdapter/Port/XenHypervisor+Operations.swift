@@ -42,7 +42,7 @@ extension XenHypervisor {
     /// - Returns: the domain's UUID.
     @discardableResult
     func requireOwnership(of domain: UInt32, _ what: String, _ context: XenContext) throws(XenFailure) -> UniqueIdentifier {
-        guard domain != 0 else { throw XenFailure(what, reason: "ovm never changes Domain-0.") }
+        guard domain != 0 else { throw XenFailure(what, reason: "It is Domain-0, which ovm never changes.") }
         var info = libxl_dominfo()
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         let uuid = Self.uuid(of: info)
@@ -51,8 +51,7 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    Domain \(domain) was not started by ovm, so ovm leaves it alone. Check the domain with \
-                    `xl list` on its server.
+                    Its domain (ID \(domain)) was not started by ovm, so ovm leaves it alone. See `xl list` on its server.
                     """)
         }
         return uuid

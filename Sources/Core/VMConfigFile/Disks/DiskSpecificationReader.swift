@@ -179,7 +179,7 @@ extension DiskSpecificationReader {
             } else if !isIgnored, Self.isName(prefix), after.utf8.first == UInt8(ascii: "/") {
                 throw refusal(
                     cause: "The disk prefix \(DisplayText.quoted(prefix)) is unknown.",
-                    cure: "Remove the prefix, and write the format as format=FORMAT. If the prefix is part of the path, write target=PATH.")
+                    cure: "Write the disk without a prefix, as in format=FORMAT,vdev=xvda,target=PATH.")
             } else if !isIgnored {
                 break
             }

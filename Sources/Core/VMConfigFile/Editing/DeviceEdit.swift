@@ -105,8 +105,8 @@ extension DomainConfiguration {
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "The device's path or options contain something that a vm.cfg cannot store.",
-                cure: "Leave out unusual characters and options, then try again.")
+                kind: .malformed, cause: "The device's path or options contain characters that a vm.cfg cannot store.",
+                cure: "Remove quotes, commas and control characters from the values, then try again.")
         }
     }
 }

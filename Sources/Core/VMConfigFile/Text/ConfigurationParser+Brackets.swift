@@ -32,7 +32,7 @@ extension ConfigurationParser {
                 hasComma = true
             } else if !scanner.isAt(end) {
                 try refuseUnclosed(openedAt: opening)
-                throw refuseAfterValue(cure: "Put a comma between the elements, or add the closing \"\(end)\".")
+                throw refuseAfterValue(cure: "A list before it is still open. Add the missing comma, or close the list with \"\(end)\".")
             }
         }
     }

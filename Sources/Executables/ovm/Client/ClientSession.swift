@@ -80,12 +80,11 @@ enum ClientSession {
     static func exit(with error: any Error) -> any Error {
         switch error {
         case let error as ClientError:
-            guard case .problem(let problem) = error, let lines = ExplanationText.refusals(in: problem) else {
-                Console.complain(error.lines.joined(separator: "\n"))
-                return ExitCode(error.exitCode)
+            var lines = error.lines
+            if case .problem(let problem) = error, let refusal = ExplanationText.refusalLines(of: problem) {
+                lines = refusal.map(TextTable.printable)
             }
-            Console.complain(TextTable.printable(lines.sentence))
-            for reason in lines.reasons { Console.note(TextTable.printable("  \(reason)") + "\n") }
+            Console.complain(lines.joined(separator: "\n"))
             return ExitCode(error.exitCode)
         case let error as PoolFileError:
             Console.complain(error.message)

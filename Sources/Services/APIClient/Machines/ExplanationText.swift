@@ -21,15 +21,16 @@ package enum ExplanationText {
         return table
     }
 
-    /// The refusal of a start or a migration that no server can take, with one line for each server. Nil for other problems.
+    /// The refusal of a start or a migration that no server can take: the cause, one line for each server, and the advice. Nil for other
+    /// problems.
     ///
     /// The problem's own text also has the reasons, for clients that show nothing else. They are not repeated here.
-    package static func refusals(in problem: ProblemDocument) -> (sentence: String, reasons: [String])? {
+    package static func refusalLines(of problem: ProblemDocument) -> [String]? {
         let reasons = (problem.servers ?? []).compactMap { $0.refusal?.message }
         guard !reasons.isEmpty, problem.detail.hasPrefix("No server can "), let end = problem.detail.firstRange(of: ". ") else {
             return nil
         }
-        return ("\(problem.detail[..<end.lowerBound]). \(problem.cure)", reasons)
+        return ["\(problem.detail[..<end.lowerBound])."] + reasons.map { "  \($0)" } + [problem.cure]
     }
 
     private static func verdict(of check: MigrationCheckDocument) -> String {

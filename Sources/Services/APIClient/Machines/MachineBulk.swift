@@ -57,8 +57,8 @@ package enum MachineBulk {
     /// The line after an operation of which some parts failed. Each failure was printed before.
     package static func summary(failures: Int, of count: Int) -> String {
         guard failures < count else { return "The operation failed for all \(count) virtual machines. See the reasons above." }
-        let others = count - failures == 1 ? "The other one is done." : "The other \(count - failures) are done."
-        return "The operation failed for \(failures) of \(count) virtual machines. See the reasons above. \(others)"
+        return
+            "The operation succeeded for \(count - failures) of \(count) virtual machines, and failed for \(failures). See the reasons above."
     }
 
     private static func one(

@@ -50,7 +50,7 @@ package enum HistoryText {
         let span = "\(diff.from) (\(QuantityText.time(diff.fromTime))) to \(diff.to) (\(QuantityText.time(diff.toTime)))"
         guard diff.objectCount > 0 else { return "Nothing changed from index \(span).\n" }
         let rest = diff.objectCount - diff.objects.count
-        let more = rest > 0 ? "\n\(rest) more objects changed. Choose a shorter range.\n" : ""
+        let more = rest > 0 ? "\nThe list is cut off here, and omits \(rest) changed objects. Choose a shorter range of indexes.\n" : ""
         return "From index \(span):\n" + diff.objects.map { "\n" + text(of: $0) }.joined() + more
     }
 

@@ -29,9 +29,8 @@ package enum PoolFileError: Error, Hashable, Sendable {
             """
         case .unsafe(let path, let reason):
             """
-            The pool file \(path) holds a secret and \(reason). \
-            The file must belong to you and be private (`chmod 600`). \
-            If someone else may have read the file, replace your token with `ovm account rotate-token`.
+            The pool file \(path) \(reason). If someone else may have read the token in this file, replace the token with `ovm account \
+            rotate-token`.
             """
         case .unreadable(let path, let cause):
             """

@@ -44,6 +44,6 @@ package enum RuleText {
     /// `web01, web02 on alpha`
     private static func text(of breach: RuleBreachDocument) -> String {
         let more = breach.count > breach.machines.count ? ["\(breach.count - breach.machines.count) more"] : []
-        return "\((breach.machines + more).joined(separator: ", ")) on \(breach.server)"
+        return "\((breach.machines + more).joined(separator: " and ")) on \(breach.server)"
     }
 }

@@ -33,7 +33,8 @@ package enum DeclarationText {
         ]
         if server.status == "blocked" {
             if lastSign == nil { lines = [] }
-            lines.append("Server \(name) is probably still running, because its agent has contacted the pool. See `ovm server show \(name)`.")
+            lines.append(
+                "Server \(name) is probably still running, because its agent has contacted the pool. See `ovm server show \(name)`.")
         }
         if server.machineCount == 0 {
             lines.append("The pool has no virtual machines on server \(name).")

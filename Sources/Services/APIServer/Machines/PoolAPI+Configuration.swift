@@ -55,9 +55,7 @@ extension PoolAPI {
         }
         if let text = wanted.description { try checkDescription(text) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
-        throw .badValue(
-            "vm.cfg version", version,
-            expected: "the version that `ovm vm edit` printed (in the API, `configurationVersion` from GET /v1/vms/{name})")
+        throw .badField("configurationVersion", version, expected: "the value of this field from GET /v1/vms/{name}")
     }
 
     static func checkDescription(_ text: String) throws(APIRefusal) {

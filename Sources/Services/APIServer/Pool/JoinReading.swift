@@ -82,7 +82,7 @@ struct JoinReading: Sendable {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
             throw .badField(
                 "signingRequestCode", text,
-                expected: "the signing request's HMAC-SHA-256 in base64url. The HMAC key is the join token's secret")
+                expected: "base64url(HMAC-SHA-256(the join token's secret, the signing request))")
         }
         return bytes
     }

@@ -28,7 +28,7 @@ extension PoolAPI {
         let written = try await write(.join(joiner.command), principal: .joiner(joiner.command.token), for: request, body: body)
         guard case .server(let server) = written.result else {
             throw APIRefusal(
-                .internalError, cause: "The pool did not assign a number to the joining server because of an internal error.",
+                .internalError, cause: "The join failed because of an internal error.",
                 cure: "Run `ovm pool join` again.")
         }
         return try await welcome(server, joiner)

@@ -23,7 +23,7 @@ extension ProcessorFacts {
         var live: [DomainType] = []
         for word in document.liveDomainTypes {
             guard let type = DomainType(rawValue: word), live.count < DomainType.allCases.count else {
-                throw .badField("processor.liveDomainTypes", word, expected: "up to three of pv, pvh and hvm")
+                throw .badField("processor.liveDomainTypes", word, expected: "only pv, pvh and hvm, each at most once")
             }
             live.append(type)
         }

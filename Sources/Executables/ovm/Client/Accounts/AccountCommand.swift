@@ -156,7 +156,7 @@ struct AccountCommand: AsyncParsableCommand {
                 guard target.poolFile == nil else {
                     throw ValidationError(
                         """
-                        This command replaces your own token, so the new token must go into \(store.path). Omit --pool-file.
+                        Omit --pool-file. For your own account, the command always saves the new token in \(store.path).
                         """)
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)

@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "Old changes of tags are no longer stored (INDEX \(index) and lower). Other events are not affected.\n")
+                        "This list omits some old changes of tags (up to index \(index)), because the pool has deleted them.\n")
                 }
             }
         }

@@ -35,7 +35,9 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         help: ArgumentHelp("Assume that these servers and their virtual machines are gone.", valueName: "server,server"),
         completion: .serverLists)
     var without: NameListArgument?
-    @Option(help: ArgumentHelp("With -f: assume that the virtual machine may run only on these servers.", valueName: "server,server"), completion: .serverLists)
+    @Option(
+        help: ArgumentHelp("With -f: assume that the virtual machine may run only on these servers.", valueName: "server,server"),
+        completion: .serverLists)
     var preferred: NameListArgument?
     @Option(help: ArgumentHelp("With -f: assume that the virtual machine has this tag. Repeatable.", valueName: "key[=value]"))
     var tag: [String] = []
