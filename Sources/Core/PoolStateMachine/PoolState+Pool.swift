@@ -115,7 +115,10 @@ extension PoolState {
         if let folder = change.releasedPaths.map({ StoragePath.normalized($0) }).first(where: Self.systemFolders.contains) {
             throw Refused(
                 .invalidValue,
-                "The folder \(folder) contains operating system files. Users must not get access to it. Choose a folder that contains only their disks."
+                """
+                The folder \(folder) contains operating system files. Users must not get access to it. \
+                Choose a folder that contains only their disks.
+                """
             )
         }
         let count = change.releasedPaths.count + change.unreleasedPaths.count

@@ -34,7 +34,10 @@ enum DownloadAddress {
         }
         guard !addresses.isEmpty else {
             throw .other(
-                "Downloads from \(host) are not allowed, because that address is local to the server. Put the file on another web server, or upload it."
+                """
+                Downloads from \(host) are not allowed, because that address is local to the server. \
+                Put the file on another web server, or upload it.
+                """
             )
         }
         return addresses

@@ -58,7 +58,9 @@ package enum MachineBulk {
     package static func summary(failures: Int, of count: Int) -> String {
         guard failures < count else { return "The operation failed for all \(count) virtual machines. See the reasons above." }
         return
-            "The operation succeeded for \(count - failures) of \(count) virtual machines, and failed for \(failures). See the reasons above."
+            """
+            The operation succeeded for \(count - failures) of \(count) virtual machines, and failed for \(failures). See the reasons above.
+            """
     }
 
     private static func one(
