@@ -61,7 +61,7 @@ struct PrivacyTests {
         let folder = try TemporaryFolder()
         try Data("remains".utf8).write(to: URL(fileURLWithPath: folder.path + "/" + name))
 
-        let reason = "Its files are left over from an earlier pool. Move \(path)* to another folder."
+        let reason = "Its files are left over from an earlier pool. Move \(folder.database)* to another folder."
         #expect(refusal { try folder.create() } == .cannotOpen(path: folder.database, reason: reason))
         #expect(FileManager.default.contents(atPath: folder.path + "/" + name) == Data("remains".utf8))
     }
