@@ -37,7 +37,7 @@ struct DeclarationTextTests {
     func showsWhatIsMissing() {
         let text = DeclarationText.facts(about: Self.server("blocked"), lastSign: nil)
 
-        #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The pool's stored events do not show when"))
+        #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The time of the last contact"))
         #expect(
             text == """
                 Server charlie is probably still running, because its agent has contacted the pool. See `ovm server show charlie`.
@@ -64,6 +64,6 @@ struct DeclarationTextTests {
 
         #expect(result.hasPrefix("charlie is declared dead. ") && result.hasSuffix(" Remove it."))
         #expect(result.contains("web7, web8 and 2 more. ") && !result.contains("web9"))
-        #expect(DeclarationText.unconfirmed(Self.server()).hasSuffix("confirm with --yes charlie."))
+        #expect(DeclarationText.unconfirmed(Self.server()).hasSuffix("repeat the command with `--yes charlie`."))
     }
 }

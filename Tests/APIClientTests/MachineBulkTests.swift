@@ -107,8 +107,8 @@ struct MachineBulkTests {
             MachineBulk.summary(failures: 2, of: 2) == "The operation failed for all 2 virtual machines. See the reasons above.")
         #expect(
             MachineBulk.summary(failures: 1, of: 2)
-                == "The operation failed for 1 of 2 virtual machines. See the reasons above. The other one is done.")
-        #expect(MachineBulk.summary(failures: 1, of: 4).hasSuffix("The other 3 are done."))
+                == "The operation succeeded for 1 of 2 virtual machines, and failed for 1. See the reasons above.")
+        #expect(MachineBulk.summary(failures: 1, of: 4).contains("succeeded for 3 of 4"))
     }
 
     private static func text(_ name: String, task: Int? = nil) -> String {

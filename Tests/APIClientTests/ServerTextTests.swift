@@ -33,7 +33,7 @@ struct ServerTextTests {
     @Test("a pool of fewer than three servers gets a warning")
     func warnsOfFewServers() {
         #expect(ServerText.warning(ofServersLeft: 3) == nil)
-        #expect(ServerText.warning(ofServersLeft: 2)?.contains("only 2 servers left") == true)
+        #expect(ServerText.warning(ofServersLeft: 2)?.contains("only 2 servers") == true)
     }
 
     @Test("a slow disk is something to do")

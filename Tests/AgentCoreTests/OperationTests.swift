@@ -222,7 +222,7 @@ struct OperationTests {
         _ = try scene.submit(.stopMachine(machine, force: false))
         settle(&scene)
 
-        #expect(crashed.status == .error && crashed.cause.contains("keeps the domain, because `on_crash`"))
+        #expect(crashed.status == .error && crashed.cause.contains("leaves the guest halted, because `on_crash`"))
         #expect(kept == [.ended(.crash)])
         #expect(try scene.machine(machine).status == .poweredOff && scene.domains.isEmpty)
     }

@@ -41,7 +41,9 @@ struct DeclareDeadTests {
 
         #expect(alive.status == 1 && alive.errors.contains("shut the server down"), "\(alive)")
         #expect(unconfirmed.status == 1 && unconfirmed.errors.contains("Server charlie has been silent since"), "\(unconfirmed)")
-        #expect(unconfirmed.errors.contains("free") && unconfirmed.errors.hasSuffix("confirm with --yes charlie.\n"), "\(unconfirmed)")
+        #expect(
+            unconfirmed.errors.contains("free") && unconfirmed.errors.hasSuffix("repeat the command with `--yes charlie`.\n"),
+            "\(unconfirmed)")
         #expect(other.status == 2, "\(other)")
         #expect(declared.status == 0 && declared.output.hasPrefix("charlie is declared dead."), "\(declared)")
         #expect(waiting.contains("PoweredOff, should run") && waiting.contains("charlie was declared dead"), "\(waiting)")

@@ -102,7 +102,9 @@ struct JoinRefusalTests {
         let outcome = try served.join(token, "bravo")
 
         #expect(outcome.status != 0 && outcome.saysCauseAndCure, "\(outcome.errors)")
-        #expect(outcome.errors.contains("did not present the certificate") && outcome.errors.contains("Check"), "\(outcome.errors)")
+        #expect(
+            outcome.errors.contains("did not present the certificate") && outcome.errors.contains("Create a new token"), "\(outcome.errors)"
+        )
         #expect(!served.isThere("bravo"))
         #expect(try !scene.run("server", "ls", "-o", "json", "--pool", pool).output.contains("bravo"))
     }

@@ -33,7 +33,7 @@ struct PoolRecoveryTests {
         #expect(answered.isOneSentenceOfEach && answered.errors.contains("Server bravo still answers at"), "\(answered)")
         for outcome in unconfirmed {
             #expect(outcome.status == 1 && outcome.errors.contains("Changes that only the other servers had will be lost"), "\(outcome)")
-            #expect(outcome.errors.hasSuffix("confirm with --yes demo.\n"), "\(outcome)")
+            #expect(outcome.errors.hasSuffix("repeat the command with `--yes demo`.\n"), "\(outcome)")
         }
         #expect(try ovm("vm ls -o name").output == machines)
         #expect(try ovm("event ls --kind pool-recovered").output.contains("no longer in the pool: bravo, charlie"))

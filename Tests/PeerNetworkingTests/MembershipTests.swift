@@ -150,7 +150,7 @@ import WireFormat
         try end.send(wrong.frame(in: scene.pool.id))
 
         try await eventually("not refused") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("The other side sent an unexpected message, or data that"))
+        #expect(scene.agent.log.endings[0].contains("The other side sent an unexpected message, or claimed"))
         #expect(end.frames == [] && scene.agent.events.events == [])
         try await scene.provesAgentServes()
         await scene.close()

@@ -237,7 +237,8 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
 
             let second = try await scene.way(machine: 8)
             second.near.close(TransferFailure("An agent interrupted the transfer."))
-            #expect(await failure { try await second.far.read() } == "Server server1 aborted the transfer. The migration was cancelled.")
+            #expect(
+                await failure { try await second.far.read() } == "Server server1 aborted the transfer. An agent interrupted the transfer.")
 
             async let third = scene.receiving.network.awaitTransfer(try Scene.transfer(with: 1, machine: 9))
             let intruder = try await scene.answer(to: 1, machine: 9).end
@@ -432,7 +433,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let end = try await scene.answer(to: 1, machine: 8).end
             let silent = try await awaited
             let silence = await failure { try await silent.read() }
-            #expect(silence == "Server server1 has sent nothing for 0 s.")
+            #expect(silence == "Server server1 has sent no migration data for 0 s.")
             try await eventually("the connection stays open") { end.isClosed }
         }
     }

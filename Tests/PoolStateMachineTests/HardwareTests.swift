@@ -30,7 +30,7 @@ struct HardwareTests {
 
         guard case .refused(let refusal) = scene.open(PoolScene.one) else { throw SceneError(outcome: .done(.none)) }
 
-        for words in ["alpha", PoolScene.hardware(5).description, "hardware without a UUID", "a copy", "remove", "join it again"] {
+        for words in ["alpha", PoolScene.hardware(5).description, "has no UUID", "a copy", "remove", "join it again"] {
             #expect(refusal.message.contains(words), "\(refusal.message)")
         }
     }

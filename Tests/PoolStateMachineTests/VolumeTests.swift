@@ -68,7 +68,7 @@ struct VolumeTests {
 
         expectRefused(second, .storageFull)
         #expect(
-            Self.message(second).contains("has 2500 MiB free, and unfinished tasks need 2000 MiB of that. This request needs 1000 MiB."))
+            Self.message(second).contains("has only 500 MiB available. Another 2000 MiB is reserved for unfinished tasks."))
         _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("second"))))
         #expect(pool.scene.state.inconsistency == nil)
     }

@@ -82,8 +82,8 @@ struct RunCounterTests {
             #expect(
                 Self.refusal(of: directory)
                     == .refused(
-                        operation: "use the counter file", path: "\(directory.runsFolder)/runs",
-                        reason: "it is damaged"))
+                        operation: "read the counter in", path: "\(directory.runsFolder)/runs",
+                        reason: "the file does not contain a valid number"))
         }
     }
 }

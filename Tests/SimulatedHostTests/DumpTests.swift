@@ -33,7 +33,7 @@ import Testing
         _ = scene.begin(.destroy(domain: running))
         let told = scene.elapse(1_000)
 
-        let cause = "The memory of domain 1 can be dumped only after a crash or shutdown, and before the domain is destroyed."
+        let cause = "The guest's memory cannot be dumped, because its domain (ID 1) is still running or is already gone."
         #expect(refused == .failed(cause: cause))
         #expect(told.contains(.completed(dump, .failed(cause: "Domain 1 does not exist."))))
         #expect(!told.events.contains { $0.contains("dumped") })

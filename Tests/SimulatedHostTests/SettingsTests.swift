@@ -77,7 +77,7 @@ struct SettingsTests {
             (#"{"processor":{"nodes":0}}"#, "`processor.nodes` must be 1 to 65536"),
             (
                 #"{"durations":{"create":[2,1]}}"#,
-                "each value in `durations` must be a range of milliseconds, such as [100, 500]. The limit is one day"
+                "each value in `durations` must be a range such as [100, 500], from 0 to 86400000 milliseconds"
             ),
             (#"{"memory":"much"}"#, "`memory` has the wrong type"),
             (#"{"memory""#, "it has a syntax error or a number out of range"),

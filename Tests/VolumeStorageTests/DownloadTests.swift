@@ -112,7 +112,7 @@ struct DownloadTests {
     func refusesLocalServices() async throws {
         let (result, content) = try await download("/debian.iso", allowsLocal: false)
 
-        #expect(result.cause?.contains("does not download from the local address") == true)
+        #expect(result.cause?.contains("that address is local to the server") == true)
         #expect(content == nil)
     }
 

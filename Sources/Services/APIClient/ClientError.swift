@@ -45,6 +45,12 @@ package enum ClientError: Error, Hashable, Sendable {
         return [Self.noMaster] + cause.split(separator: "\n").map { "  \($0)" } + [Self.cureOfNoMaster]
     }
 
+    /// `lines` with the advice for a demonstration. Nil if the pool is none, or if the usual advice is right.
+    package func lines(inDemo folder: String?) -> [String]? {
+        guard case .unreachable = self, let folder else { return nil }
+        return lines.dropLast() + ["This pool is a demo. If it was stopped, start a new one with `ovm pool demo --dir \(folder)`."]
+    }
+
     /// The exit status of a command: 1 refused, 3 no master reachable, 4 outcome unknown.
     package var exitCode: Int32 {
         switch self {

@@ -345,14 +345,14 @@ struct MachineRouteTests {
     @Test("an explanation of a running machine names its server, and does not advise a reboot")
     func explainsRunning() async throws {
         let scene = try await Scene()
-        _ = try await scene.createMachine(preferred: ["beta"])
+        _ = try await scene.createMachine(preferred: ["alpha"])
         let id = VirtualMachineID(try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self).id)
         _ = try await scene.send("POST", "/v1/vms/web01/start")
         await scene.observe(id, .running)
 
         let explanation = try await scene.send("GET", "/v1/vms/web01/explain").document(ExplanationDocument.self)
 
-        #expect(explanation.obstacle == "Virtual machine web01 already runs on server beta.")
+        #expect(explanation.obstacle == "Virtual machine web01 already runs on server alpha.")
     }
 
     @Test("an explanation has each server's shares, also for another size or without a server")

@@ -4,7 +4,6 @@ import ArgumentParser
 import Foundation
 import NIOPosix
 import OpenSSLTransport
-import PoolSetup
 
 /// One command's session with the pool, from the pool file to the exit status.
 enum ClientSession {
@@ -33,9 +32,9 @@ enum ClientSession {
                 }
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
                 // The usual advice names a service of systemd, which a demonstration does not have.
-                if case .unreachable? = error as? ClientError, let folder = DemoStop.stoppedFolder(ofPoolFile: store.path) {
-                    Console.complain("The demo in \(folder) is not running. Start a new one with `ovm pool demo --dir \(folder)`.")
-                    throw ExitCode(3)
+                if let error = error as? ClientError, let lines = error.lines(inDemo: file.demoFolder) {
+                    Console.complain(lines.joined(separator: "\n"))
+                    throw ExitCode(error.exitCode)
                 }
                 throw error
             }

@@ -162,6 +162,11 @@ package struct PoolFile: Codable, Hashable, Sendable {
     }
 }
 
+extension PoolFile {
+    /// The folder of the demonstration that wrote this file. Nil for other pools.
+    package var demoFolder: String? { servers.first?.data.map { URL(filePath: $0).deletingLastPathComponent().standardizedFileURL.path } }
+}
+
 extension PoolFileError {
     init(_ error: CertificateError, path: String) {
         switch error {

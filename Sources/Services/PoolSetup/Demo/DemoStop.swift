@@ -8,12 +8,6 @@ package enum DemoStop {
     /// Whether an agent of this folder's demonstration is running.
     static func isRunning(folder: String) -> Bool { !agents(in: folder).isEmpty }
 
-    /// Returns the folder of the demonstration to which a pool file belongs, if none of its agents runs.
-    package static func stoppedFolder(ofPoolFile path: String) -> String? {
-        let folder = URL(filePath: path).standardizedFileURL.deletingLastPathComponent().path
-        return FileManager.default.fileExists(atPath: "\(folder)/\(DemoPool.markerName)") && !isRunning(folder: folder) ? folder : nil
-    }
-
     /// Stops the agents normally, then kills their hosts, as a power failure would.
     ///
     /// - Returns: the number of stopped processes.
