@@ -57,7 +57,7 @@ test-alerts: ## Test the alerts for Prometheus, if promtool is installed (Debian
 test-xl: release ## Compare how ovm and xl read disks and vm.cfg files (needs libxen-dev, no Xen)
 	OVM_BINARY=$(OVM) Tests/XlComparison/compare-readers.py
 
-test-xen: release ## Test the agent on real Xen in emulated servers, 15 minutes (THOROUGH=1: all steps, 40 minutes)
+test-xen: release ## Test the agent on real Xen in emulated servers, 15 to 45 minutes (THOROUGH=1: all steps, one by one)
 	Deploy/install-packages.sh laboratory
 	Tests/XenLab/build-image.sh
 	THOROUGH=$(THOROUGH) Tests/XenLab/all-hosts.sh $(OVM)

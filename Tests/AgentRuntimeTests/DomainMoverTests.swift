@@ -250,8 +250,8 @@ struct DomainMoverTests {
         #expect(!isOver.withLock { $0 })
         hypervisor.holds = false
 
-        #expect(await result == .failed(cause: "An agent interrupted the transfer."))
-        #expect(ways.stream.closings.first == TransferFailure("An agent interrupted the transfer.") && !ways.stream.isFinished)
+        #expect(await result == .failed(cause: "The migration was cancelled."))
+        #expect(ways.stream.closings.first == TransferFailure("The migration was cancelled.") && !ways.stream.isFinished)
     }
 
     @Test("the loop cancels only the operation that the core names")
@@ -270,7 +270,7 @@ struct DomainMoverTests {
         #expect(ways.stream.closings.isEmpty)
         await scene.loop.perform([.cancel(DomainOperationID(900))])
         try await LoopScene.eventually("the stream to be closed") { !ways.stream.closings.isEmpty }
-        #expect(ways.stream.closings.first == TransferFailure("An agent interrupted the transfer."))
+        #expect(ways.stream.closings.first == TransferFailure("The migration was cancelled."))
         #expect(await scene.read() == "")
 
         scene.loop.stop()

@@ -33,7 +33,7 @@ struct DescriptorTests {
                 has a closing tag without a matching opening tag
                 """
             ), ("<a>", 1, "ends before all elements are closed"), ("", 1, "ends before all elements are closed"),
-            ("<a b=c>", 1, "has an attribute without quotation marks"), ("x<a/>", 1, "has text outside of its elements"),
+            ("<a b=c>", 1, "has an attribute without quotation marks"), ("x<a/>", 1, "has text outside of its XML elements"),
             (String(repeating: "<a>", count: 40), 1, "is nested too deeply"),
         ])
     func refusesXML(text: String, line: Int, reason: String) {

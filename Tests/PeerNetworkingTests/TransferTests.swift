@@ -236,9 +236,9 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             #expect(told == "Server server2 aborted the transfer. There is no memory.")
 
             let second = try await scene.way(machine: 8)
-            second.near.close(TransferFailure("An agent interrupted the transfer."))
+            second.near.close(TransferFailure("The migration was cancelled."))
             #expect(
-                await failure { try await second.far.read() } == "Server server1 aborted the transfer. An agent interrupted the transfer.")
+                await failure { try await second.far.read() } == "Server server1 aborted the transfer. The migration was cancelled.")
 
             async let third = scene.receiving.network.awaitTransfer(try Scene.transfer(with: 1, machine: 9))
             let intruder = try await scene.answer(to: 1, machine: 9).end
@@ -314,7 +314,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
     func refusesTheWrongOne() async throws {
         try await Scene.with { scene in
             let refusal = PeerFrame.transferEnd(
-                TransferFailure("The data of the virtual machine came from the wrong server."))
+                TransferFailure("The sender is not the source server of this migration."))
             let (there, here) = (try Scene.transfer(with: 2), try Scene.transfer(with: 1))
             let early = try await scene.intruder(3)
             try early.send(scene.call(as: 3))

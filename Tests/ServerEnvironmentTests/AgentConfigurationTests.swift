@@ -73,7 +73,7 @@ struct AgentConfigurationTests {
             ("roles", ["master"], "`roles` may only contain `vm` and `utility`"),
             ("hypervisor", "kvm", "`hypervisor` has an unknown value"),
             ("initialPeers", [peer, peer], "`initialPeers` contains a server twice"),
-            ("initialPeers", [peer.merging(["server": 0]) { $1 }], "each field `server` in `initialPeers` must be a number above 0"),
+            ("initialPeers", [peer.merging(["server": 0]) { $1 }], "`initialPeers` has an entry whose `server` is not a number above 0"),
             ("initialPeers", [peer.merging(["name": ""]) { $1 }], "`initialPeers` has a server with an invalid name"),
             ("initialPeers", [peer.merging(["address": "b"]) { $1 }], "each `address` in `initialPeers` must have the form HOST:PORT"),
             ("initialPeers", [peer.merging(["key": "b"]) { $1 }], "each `key` in `initialPeers` must be 64 hexadecimal digits"),

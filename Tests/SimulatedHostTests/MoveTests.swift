@@ -78,7 +78,7 @@ extension [SimulatedHostChange] {
     }
 }
 
-private let cancelled = DomainOperationResult.failed(cause: "An agent interrupted the transfer.")
+private let cancelled = DomainOperationResult.failed(cause: "The migration was cancelled.")
 
 @Suite("Migrations between simulated hosts") struct MoveTests {
     @Test("a domain runs during a live send, is suspended afterwards and continues only after an explicit resume")

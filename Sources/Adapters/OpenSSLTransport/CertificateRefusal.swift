@@ -48,9 +48,9 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .noIdentity:
             "The other side's certificate is not an ovm certificate. That side needs a certificate from this pool."
         case .foreignPool(let identity):
-            "The certificate belongs to another server pool (\(identity)). Use a certificate that this pool issued."
+            "The other side's certificate belongs to another pool (\(identity)). Use a certificate that this pool issued."
         case .wrongRole(let identity):
-            "The certificate belongs to \(identity), which is not a server. Use the certificate of a server of this pool."
+            "The other side's certificate belongs to \(identity), which is not a server. Use the certificate of a server of this pool."
         case .otherKey:
             """
             The server does not have the expected key. \

@@ -79,7 +79,7 @@ enum SubjectAlternativeNames {
         identity: CertificateIdentity?, names: [String], _ body: (OpaquePointer) throws(CertificateError) -> Result
     ) throws(CertificateError) -> Result {
         guard let stack = ovm_sk_GENERAL_NAME_new_null() else {
-            throw .libraryFailed(operation: "listing the names for a certificate", queue: OpenSSLFailure.takeQueue())
+            throw .libraryFailed(operation: "adding the host names to a certificate", queue: OpenSSLFailure.takeQueue())
         }
         defer { ovm_sk_GENERAL_NAME_pop_free(stack) }
         if let identity { try push(type: GEN_URI, value: string(identity.uri), name: identity.uri, onto: stack) }

@@ -48,7 +48,7 @@ extension AgentConfiguration {
         guard initialPeers.count <= Self.mostPeers else { return "`initialPeers` has more than \(Self.mostPeers) servers" }
         guard Set(initialPeers.map(\.server)).count == initialPeers.count else { return "`initialPeers` contains a server twice" }
         for peer in initialPeers {
-            guard peer.server > 0 else { return "each field `server` in `initialPeers` must be a number above 0" }
+            guard peer.server > 0 else { return "`initialPeers` has an entry whose `server` is not a number above 0" }
             guard ServerName(peer.name) != nil else { return "`initialPeers` has a server with an invalid name" }
             guard Self.isPossible(peer.address) else { return "each `address` in `initialPeers` must have the form HOST:PORT" }
             guard peer.key.utf8.count == 64, peer.key.allSatisfy(\.isHexDigit) else {

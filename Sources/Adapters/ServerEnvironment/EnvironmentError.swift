@@ -50,7 +50,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             If the pool has other servers, run `ovm server remove \(server)` on one of them. \
             Then, on this server, rename \(path) and run `ovm pool join`. \
             If the pool has no other server, you can use the old copy and lose those changes. \
-            To do so, delete the counter that detects old copies (`rm -r \(runs)`), then start the agent.
+            To do so, run `rm -r \(runs)`, which resets the check for old copies. Then start the agent.
             """
         case .noFreePort:
             "No free port was found on 127.0.0.1. Stop some programs, then try again."

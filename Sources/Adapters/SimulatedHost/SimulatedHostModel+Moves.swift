@@ -66,7 +66,7 @@ extension SimulatedHostModel {
         } else {
             return
         }
-        complete(id, .failed(cause: "An agent interrupted the transfer."))
+        complete(id, .failed(cause: "The migration was cancelled."))
     }
 
     // MARK: Helpers

@@ -90,7 +90,8 @@ extension Agent {
         effects.append(
             .retire(
                 """
-                This server (\(name)) has lost pool data that it had already confirmed, up to log entry \(index). Its data directory was \
+                This server (\(name)) has lost pool data. It had stored all changes up to index \(index), but now has fewer. \
+                Its data directory was \
                 probably restored from an old copy. Run `ovm server remove \(name)` on another server. Then move the data directory of \
                 \(name) away, and run `ovm pool join` on \(name).
                 """))

@@ -94,7 +94,7 @@ extension Agent {
                 .warning,
                 """
                 The clock of this server is \(abs(difference)) s \(difference > 0 ? "ahead of" : "behind") the clocks of the other voting \
-                servers. The pool does not use this server's clock as its time source. \
+                servers. The pool therefore ignores this server's clock. \
                 Synchronize the clocks of all servers, for example with NTP.
                 """))
         return time
@@ -115,7 +115,7 @@ extension Agent {
                 .warning,
                 """
                 The pool's time is \(ahead) s ahead of the servers' clocks, because a clock was wrong. \
-                The pool uses its time for the expiry of tokens and accounts. Run `ovm pool set --correct-time`.
+                Until this is corrected, new tokens and accounts get wrong expiry dates. Run `ovm pool set --correct-time`.
                 """))
     }
 

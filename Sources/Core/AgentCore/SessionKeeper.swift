@@ -58,7 +58,7 @@ extension Agent {
         if server.storage != identity.storage {
             halt(
                 """
-                This server (\(server.name)) does not use the data directory with which it joined the pool. \
+                This server (\(server.name)) has a different data directory than when it joined the pool. \
                 Run `ovm server remove \(server.name)` on another server, then join \(server.name) again with an empty data directory.
                 """, &effects)
             return false

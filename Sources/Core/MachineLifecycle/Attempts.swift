@@ -111,8 +111,8 @@ extension DomainOperation {
         case .suspend: "the request to suspend the guest"
         case .unsuspend: "the request to resume the suspended guest"
         case .removeImage: "the request to delete the memory image"
-        case .sendDomain: "the request to send the migrating guest"
-        case .receiveDomain: "the request to receive the migrating guest"
+        case .sendDomain: "the request to migrate the guest to another server"
+        case .receiveDomain: "the request to receive the guest from another server"
         case .dumpCore: "the request to dump the guest's memory"
         }
     }

@@ -21,7 +21,7 @@ extension VirtualMachine {
                 .machineStateForbids,
                 """
                 Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
-                The cleanup waits for agents that are down. `ovm vm show \(name)` lists their servers. Start those agents, then try again.
+                `ovm vm show \(name)` lists the servers that must still clean up. Check that their agents run, then try again.
                 """)
         }
     }

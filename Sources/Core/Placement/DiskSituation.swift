@@ -182,7 +182,8 @@ extension PlacementRefusal {
     /// The advice for storage that several servers see without knowing that it is the same.
     private static func adviceAboutSharing(_ path: String) -> String {
         guard !StoragePath.isBelow(path, "/dev") else {
-            return "If the disk is on a SAN, check that `ovm server show SERVER` prints the same disk ID on each server."
+            return
+                "If the disk is on a SAN, the pool must recognize it on each server. `ovm server show SERVER` lists the SAN disks that it recognizes."
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
         return "If several servers share the folder \(folder), make it a repository: `ovm storage add \(folder.shellWord)`."

@@ -11,7 +11,8 @@ extension PoolState {
 
     func checkIsNew(_ digest: SHA256Digest) throws(Refused) {
         guard accountsByToken[digest] == nil else {
-            throw Refused(.accountTokenTaken, "The new token is identical to an existing one. Try again to get a different token.")
+            throw Refused(
+                .accountTokenTaken, "The new token is identical to an existing one. Repeat the command, which generates another token.")
         }
     }
 

@@ -116,8 +116,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) contains operating system files. Users must not get access to it. \
-                Choose a folder that contains only their disks.
+                The folder \(folder) contains operating system files. `--release` would open it to the pool's users. \
+                Choose a folder that contains only disks.
                 """
             )
         }
@@ -127,7 +127,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                At most \(PoolLimits.releasedPaths) paths can be released for users' disks. To make room, replace several of them with \
+                At most \(PoolLimits.releasedPaths) paths can be opened to users with `--release`. \
+                To make room, replace several of them with \
                 their parent folder: `ovm pool set --release PARENT --unrelease PATH1 --unrelease PATH2`.
                 """)
         }

@@ -120,7 +120,8 @@ extension PoolState {
         }
         guard !repositories.values.contains(where: { $0.place.identity == place.identity }) else {
             throw Refused(
-                .invalidValue, "The new repository's UUID \(place.identity) is already in use. Try again to get a new UUID.")
+                .invalidValue,
+                "The new repository's UUID \(place.identity) is already in use. Repeat the command, which generates another UUID.")
         }
     }
 

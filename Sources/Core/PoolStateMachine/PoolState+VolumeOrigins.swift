@@ -70,7 +70,7 @@ extension PoolState {
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
                     \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). \
-                    The copy must also be \(original.kind.nounWithArticle).
+                    A copy always has the same kind as its original.
                     """)
         }
         let wanted = size ?? original.size
@@ -179,9 +179,9 @@ extension FirstBoot {
             throw Refused(.invalidValue, "You entered \(nameServers.count) name servers. Enter at most \(PoolLimits.nameServers).")
         }
         if let wrong = addresses.first(where: { !$0.isAddress }) {
-            let what = wrong == address ? "The guest's address" : wrong == gateway ? "The gateway" : "A name server"
+            let what = wrong == address ? "The guest's address" : wrong == gateway ? "The gateway" : "The address of a DNS server"
             let example = wrong == address ? "10.0.0.7/24" : "10.0.0.1"
-            throw Refused(.invalidValue, "\(what) for the first boot is invalid. Enter an IP address such as \(example).")
+            throw Refused(.invalidValue, "\(what) is invalid. Enter an IP address such as \(example).")
         }
     }
 }

@@ -90,8 +90,7 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            The name that you chose leads to the file \(PoolLimits.bounded(path)), but a virtual machine already uses that file. \
-            Choose another name.
+            The new file would get the path \(PoolLimits.bounded(path)), but a virtual machine already uses that path. Choose another name.
             """)
     }
 

@@ -387,7 +387,8 @@ extension RaftNode {
         guard role == .leader, let write = storage.oldestSequence, leading.noticedStall != write else { return }
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
-            return effects.append(.notice("The disk of this server hangs, so the pool accepts no changes. Check the disk."))
+            return effects.append(
+                .notice("The disk of this server hangs. The pool has no other server that could take over as master. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

@@ -331,7 +331,8 @@ extension RaftNode {
     /// follower has ended.
     mutating func reportLostEntries(to position: Int) {
         let peer = leading.peers[position]
-        effects.append(.peerNotice(peer.server, "has lost pool changes that it had already confirmed, up to index \(peer.matchIndex)."))
+        effects.append(
+            .peerNotice(peer.server, "has lost pool data. It had stored all changes up to index \(peer.matchIndex), but now has fewer."))
         emit(.entriesLost(matchIndex: peer.matchIndex), to: peer.server)
     }
 

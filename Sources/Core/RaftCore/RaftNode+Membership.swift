@@ -62,6 +62,6 @@ extension RaftNode {
         {
             emit(.timeoutNow, to: target)
         }
-        stepDown(because: "it no longer takes part in elections")
+        stepDown(because: "the pool has removed it from the servers that can become master")
     }
 }

@@ -62,7 +62,7 @@ package enum HypervisorError: Error, Hashable, Sendable {
     /// The cause, then the advice.
     package var message: String {
         switch self {
-        case .unreachable: "\(cause) Check that Xen (or the simulated host) is running."
+        case .unreachable: "\(cause) Check that the hypervisor runs and that the agent can access it."
         case .invalidAnswer: "\(cause) Check that the versions of the agent and the hypervisor match."
         }
     }

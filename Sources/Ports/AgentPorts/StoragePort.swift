@@ -83,7 +83,7 @@ package enum StorageError: Error, Hashable, Sendable {
         case .inputOutput(let path, let code):
             """
             The disk refused a write to the pool database \(path) (SQLite code \(code)). \
-            Earlier writes may be lost. Check the disk, then restart the agent.
+            This server's copy of the database may be incomplete. Check the disk, then restart the agent.
             """
         case .refusedBefore(let path, let mark):
             """

@@ -217,7 +217,7 @@ extension PeerNetwork: TransferPort {
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)
     }
 
-    private static let notThePeer = "The data of the virtual machine came from the wrong server."
+    private static let notThePeer = "The sender is not the source server of this migration."
 
     private func refuse(_ id: PeerConnectionID, _ stream: PeerTransferStream, _ cause: String) {
         // The place is free from now on, before the connection has closed.

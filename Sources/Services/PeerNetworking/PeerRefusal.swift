@@ -28,7 +28,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, let name):
-            "this server is locked out of the pool, because an operator ran `ovm pool recover` without it (reported by server \(name))"
+            "server \(name) reports that `ovm pool recover` has locked this agent out of the pool"
         case .anotherGeneration(false, let name):
             "server \(name) is locked out, because an operator has run `ovm pool recover`. Join \(name) again with an empty data directory"
         case .replaced: "a newer connection replaced this one"

@@ -68,12 +68,12 @@ struct FirstBootDocuments {
             let bits = parts.count == 2 ? Int(parts[1]) : nil
             guard let family = family(of: String(parts[0])), let bits, (1...(family == AF_INET ? 32 : 128)).contains(bits) else {
                 throw refusal(
-                    "The address \(PlainText.shown(address)) for the first boot is invalid", "Use an address such as 10.0.0.7/24.")
+                    "The guest's address \(PlainText.shown(address)) is invalid", "Use an address such as 10.0.0.7/24.")
             }
             if let gateway = settings.gateway {
                 guard Self.family(of: gateway) == family else {
                     throw refusal(
-                        "The gateway \(PlainText.shown(gateway)) for the first boot does not have the same IP version as \(address)",
+                        "The gateway \(PlainText.shown(gateway)) does not have the same IP version as \(address)",
                         "Enter two IPv4 addresses, or two IPv6 addresses.")
                 }
                 routes = [.init(to: family == AF_INET ? "0.0.0.0/0" : "::/0", via: gateway)]
@@ -81,7 +81,7 @@ struct FirstBootDocuments {
         }
         for server in settings.nameServers where family(of: server) == nil {
             throw refusal(
-                "The name server \(PlainText.shown(server)) for the first boot is not an IP address", "Use an address such as 10.0.0.2.")
+                "The DNS server \(PlainText.shown(server)) is not a valid IP address", "Use an address such as 10.0.0.2.")
         }
         let interface = Network.Interface(
             match: .init(name: "e*"), dhcp4: settings.address == nil ? true : nil, addresses: settings.address.map { [$0] }, routes: routes,

@@ -39,7 +39,7 @@ struct XMLReader {
                 _ = try text(before: "?>")
             } else if skip("<![CDATA[") {
                 let text = try text(before: "]]>")
-                guard !open.isEmpty else { throw mistake("has text outside of its elements") }
+                guard !open.isEmpty else { throw mistake("has text outside of its XML elements") }
                 open[open.count - 1].add(String(decoding: text, as: UTF8.self))
             } else if skip("<!DOCTYPE") {
                 throw mistake("has a DOCTYPE declaration, which is not supported")
@@ -72,7 +72,7 @@ struct XMLReader {
         while index < bytes.count, bytes[index] != UInt8(ascii: "<") { index += 1 }
         let text = try decoded(bytes[start..<index])
         if open.isEmpty {
-            guard text.allSatisfy(\.isWhitespace) else { throw mistake("has text outside of its elements") }
+            guard text.allSatisfy(\.isWhitespace) else { throw mistake("has text outside of its XML elements") }
         } else {
             open[open.count - 1].add(text)
         }

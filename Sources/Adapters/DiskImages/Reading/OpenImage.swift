@@ -15,7 +15,9 @@ final class OpenImage: ByteSource {
         guard fstat(descriptor, &status) == 0, [S_IFREG, S_IFBLK].contains(status.st_mode & S_IFMT) else {
             close(descriptor)
             throw VolumeError(
-                .other, "\(PlainText.shown(name)) is not a regular file in the repository. Run `ovm storage check`, then try again.")
+                .other,
+                "The pool has stored \(PlainText.shown(name)) in a repository, but it is no longer a regular file there. Run `ovm storage check`, then try again."
+            )
         }
         length = Int64(max(0, lseek(descriptor, 0, SEEK_END)))
     }

@@ -85,7 +85,7 @@ struct ThinPoolEngine: StorageEngine {
     func requireSpace(for bytes: Int64) throws(StorageStop) {
         let pool = try requirePool()
         guard pool.used + Double(bytes) / Double(max(1, pool.bytes)) * 100 > Self.fullest else { return }
-        let need = bytes > 0 ? "and the task needs \(Mebibytes(roundingUp: bytes)) more" : "so the task was stopped"
+        let need = bytes > 0 ? "and has no room for another \(Mebibytes(roundingUp: bytes))" : "so the task was stopped"
         throw .failed(
             VolumeError(
                 .full,

@@ -124,7 +124,7 @@ package struct InterfacePlan: Hashable, Sendable {
             keys.warn(
                 "vif", element: index,
                 "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored. Connect the interface to a bridge "
-                    + "that is already on this VLAN. Or, if `bridge` is an Open vSwitch, add `script=vif-openvswitch`.")
+                    + "that is already on this VLAN. Xen sets the VLAN itself only with `script=vif-openvswitch`.")
             return
         }
         self.bridge = "\(bridge).\(vlan)"

@@ -45,8 +45,8 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
-            let tooEarly = "The guest is still running, and only a halted guest can be dumped."
-            throw XenFailure(what, reason: info.dying ? "The domain was destroyed before the dump was complete." : tooEarly)
+            let tooEarly = "The guest is still running. ovm dumps memory only after a crash or a shutdown."
+            throw XenFailure(what, reason: info.dying ? "The dump was interrupted, because the domain was destroyed." : tooEarly)
         }
         return info.current_memkb * 1_024
     }

@@ -51,7 +51,7 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    Its domain (ID \(domain)) was not started by ovm, so ovm leaves it alone. See `xl list` on its server.
+                    Domain \(domain) was not started by ovm, so ovm leaves it alone. Check the domain with `xl list` on its server.
                     """)
         }
         return uuid
@@ -140,7 +140,7 @@ extension XenHypervisor {
     private func topology(_ context: XenContext) throws(XenRefusal) -> XenTopology {
         do throws(XenFailure) { return try context.topology() } catch {
             throw XenRefusal(
-                cause: "The server's CPUs cannot be listed. \(error.reason)",
+                cause: "Xen did not report the server's CPUs. \(error.reason)",
                 cure: "Try again. If that fails, remove `cpus` and `cpus_soft` with `ovm vm edit`.")
         }
     }

@@ -15,7 +15,7 @@ extension DomainConfigurationText {
             return settings.canonicalText()
         } catch {
             // A newer version accepted this text. Nobody knows where its passwords are.
-            return "# Not shown: this version of ovm cannot read the configuration, so it cannot hide the passwords.\n"
+            return "# The vm.cfg is not shown, because it may contain passwords. This version of ovm is too old to find and hide them.\n"
         }
     }
 }

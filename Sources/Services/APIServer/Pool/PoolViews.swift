@@ -31,8 +31,8 @@ extension PoolDocument {
     }
 
     private static let obstacleWithoutMaster = """
-        The pool has no Server Pool Master, so nothing can be changed. Start the agents of a majority of the voting servers. If too many \
-        of them are lost, read `ovm pool recover --help`.
+        The pool has no Server Pool Master, so nothing can be changed. Start the agents that are down. \
+        If too many servers are lost for good, read `ovm pool recover --help`.
         """
 
     init(_ state: PoolView, _ pool: PoolSummary) {

@@ -59,7 +59,7 @@ actor MeteredTransfer: TransferStream {
         } catch {
             // A cancelled caller closes the stream.
             base.close(TransferFailure("The source server's agent is stopping."))
-            throw TransferFailure("An agent interrupted the transfer.")
+            throw TransferFailure("The transfer was cancelled.")
         }
     }
 

@@ -1,3 +1,4 @@
+import APIClient
 import APIDocuments
 
 /// An error in a step of the demonstration.
@@ -6,4 +7,9 @@ package struct DemoError: Error, Hashable, Sendable {
     package let message: String
 
     package init(_ message: String) { self.message = message }
+
+    /// Omits the advice to start agents with systemd, because a demonstration starts its agents itself.
+    init(_ error: ClientError) {
+        if case .unreachable = error { message = error.lines.dropLast().joined(separator: "\n  ") } else { message = error.message }
+    }
 }

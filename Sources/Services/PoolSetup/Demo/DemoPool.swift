@@ -84,7 +84,7 @@ package final class DemoPool {
             let response = try await client.send(request)
             return try APIJSON.decode(type, from: response.body)
         } catch let error as ClientError {
-            throw DemoError(error.message)
+            throw DemoError(error)
         }
     }
 

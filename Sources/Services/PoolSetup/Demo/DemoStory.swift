@@ -140,7 +140,7 @@ extension DemoPool {
         do {
             _ = try await single.send(.keyed(.PUT, "/v1/vms/web01/tags/demo/failover", body: body, reason: "demo"))
         } catch {
-            throw DemoError(error.message)
+            throw DemoError(error)
         }
     }
 
@@ -173,7 +173,7 @@ extension DemoPool {
             let response = try await single.send(ClientRequest(.GET, "/v1/master"))
             return try APIJSON.decode(Answered<MasterDocument>.self, from: response.body).answer.index
         } catch let error as ClientError {
-            throw DemoError(error.message)
+            throw DemoError(error)
         }
     }
 

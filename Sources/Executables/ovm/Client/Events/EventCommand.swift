@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "This list omits some old changes of tags (up to index \(index)), because the pool has deleted them.\n")
+                        "Some old events about tags are missing from this list (up to log index \(index)).\n")
                 }
             }
         }

@@ -35,7 +35,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (basedOn == nil) != (file == nil) else { return }
-        throw ValidationError("--file and --based-on must be used together. Omit both to start a new edit.")
+        throw ValidationError("To continue a saved edit, you need both --file and --based-on. For a new edit, use neither.")
     }
 
     func run() async throws {

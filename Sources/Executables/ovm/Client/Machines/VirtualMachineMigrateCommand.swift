@@ -18,6 +18,8 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
             For these types, the command warns you and pauses the guest during the migration. \
             A virtual machine never runs on two servers at once, even if a server or an agent fails.
 
+            The command also warns you if the target server breaks a soft rule.
+
             To cancel a migration, use `ovm task cancel`. This no longer works once the target server has taken over.
             """)
 
