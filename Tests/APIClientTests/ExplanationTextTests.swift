@@ -33,7 +33,7 @@ struct ExplanationTextTests {
                 of: MigrationCheckDocument(machine: "web01", from: "alpha", chosen: target, isLive: true, obstacle: nil, servers: servers))
         }
 
-        #expect(warnings(to: "beta") == ["Server beta does not satisfy the soft rule \"apart\". The migration of web01 goes ahead."])
+        #expect(warnings(to: "beta") == ["Warning for web01: server beta does not satisfy the soft rule \"apart\"."])
         #expect(warnings(to: "gamma").isEmpty)
     }
 

@@ -86,10 +86,10 @@ struct FirstBootTests {
     @Test(
         "addresses are checked",
         arguments: [
-            (FirstBoot(hostName: "a", address: "10.0.0.7"), "The address 10.0.0.7 for the first boot is invalid."),
-            (FirstBoot(hostName: "a", address: "10.0.0.7/33"), "The address 10.0.0.7/33 for the first boot is invalid."),
-            (FirstBoot(hostName: "a", address: "10.0.0.7/24", gateway: "fe80::1"), "The gateway fe80::1 for the first boot does not have"),
-            (FirstBoot(hostName: "a", nameServers: ["10.0.0"]), "The name server 10.0.0 for the first boot is not an IP address."),
+            (FirstBoot(hostName: "a", address: "10.0.0.7"), "The guest's address 10.0.0.7 is invalid."),
+            (FirstBoot(hostName: "a", address: "10.0.0.7/33"), "The guest's address 10.0.0.7/33 is invalid."),
+            (FirstBoot(hostName: "a", address: "10.0.0.7/24", gateway: "fe80::1"), "The gateway fe80::1 does not have"),
+            (FirstBoot(hostName: "a", nameServers: ["10.0.0"]), "The DNS server 10.0.0 is not a valid IP address."),
         ])
     func checksAddresses(settings: FirstBoot, message: String) {
         let error = #expect(throws: VolumeError.self) { _ = try FirstBootDocuments(settings, instance: "") }

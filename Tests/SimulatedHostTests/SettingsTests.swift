@@ -65,7 +65,7 @@ struct SettingsTests {
             ),
             (
                 #"{"storageRoots":[{"path":"/OVS","shared":true,"mebibytes":-1}]}"#,
-                "`mebibytes` of the storage root /OVS must be 0 to 1073741824"
+                "the size (key `mebibytes`) of the storage root /OVS must be 0 to 1073741824"
             ),
             (#"{"domainTypes":["pv","pv"]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),
             (#"{"domainTypes":[]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),

@@ -35,7 +35,7 @@ import XenAdapter
             }
             // Xen reports a missing file, and an administrator may name files elsewhere.
             #expect(try refusal("users/gone") == nil && refusal("secret") == nil)
-            #expect(try refusal("users/sub")?.contains("special file") == true)
+            #expect(try refusal("users/sub")?.contains("is not a regular file") == true)
         }
     }
 

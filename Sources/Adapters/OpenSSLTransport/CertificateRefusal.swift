@@ -46,11 +46,11 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .notVerified(_, _, let reason):
             "The remote server's certificate could not be verified (\(reason)). Check that this is a server of your pool."
         case .noIdentity:
-            "The other side's certificate is not an ovm certificate. That side needs a certificate from this pool."
+            "The presented certificate is not an ovm certificate. Use a certificate that this pool issued."
         case .foreignPool(let identity):
-            "The other side's certificate belongs to another pool (\(identity)). Use a certificate that this pool issued."
+            "The presented certificate belongs to another pool (\(identity)). Use a certificate that this pool issued."
         case .wrongRole(let identity):
-            "The other side's certificate belongs to \(identity), which is not a server. Use the certificate of a server of this pool."
+            "The presented certificate belongs to \(identity), which is not a server. Use the certificate of a server of this pool."
         case .otherKey:
             """
             The server does not have the expected key. \

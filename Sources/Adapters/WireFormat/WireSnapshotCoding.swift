@@ -43,7 +43,7 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         } catch let error as PoolStateRestoringError {
             throw refusal(error.message)
         } catch {
-            throw refusal("The data has an unknown format.")
+            throw refusal("The data is damaged or has an unknown format.")
         }
     }
 
@@ -51,8 +51,8 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         PoolStateDecodingError(
             message: """
                 The snapshot of the pool's state cannot be read. \
-                \(cause) If other servers have a newer version of ovm, install that version here. \
-                Otherwise remove this server from the pool, and join it again with an empty data directory.
+                \(cause) Install the newest agent version on this server, and start the agent again. \
+                If the error remains, remove this server from the pool. Then join it again with an empty data directory.
                 """
         )
     }

@@ -47,7 +47,7 @@ extension PoolState {
         guard let role else {
             return Refused(
                 .notAllowed,
-                "\(entry.principal.subject) has no permission for this change. Only an administrator account can make it.")
+                "\(entry.principal.subject) has no permission for this change. Ask an administrator to make the change.")
         }
         return Refused(
             .notAllowed,

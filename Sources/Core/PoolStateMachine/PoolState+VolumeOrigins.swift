@@ -70,7 +70,7 @@ extension PoolState {
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
                     \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). \
-                    A copy always has the same kind as its original.
+                    Create the copy as \(original.kind.nounWithArticle) instead.
                     """)
         }
         let wanted = size ?? original.size

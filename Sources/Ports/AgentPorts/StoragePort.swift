@@ -109,7 +109,7 @@ package enum StorageError: Error, Hashable, Sendable {
         case .inUse(let path):
             "The pool database \(path) is in use by another process. Stop the agent that already uses this data directory."
         case .cannotOpen(let path, let reason):
-            "The pool database \(path) cannot be opened. \(reason) Then try again."
+            "The pool database \(path) cannot be opened. \(reason) Fix this, then try again."
         }
     }
 }

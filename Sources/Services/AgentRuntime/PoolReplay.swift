@@ -89,7 +89,8 @@ package actor PoolReplay: PoolArchive {
             do throws(PoolStateDecodingError) {
                 state = try decoder.decode(snapshot.data)
             } catch {
-                return .failure(.unreadable(message: "The saved state of the pool is damaged, or was written by a newer agent."))
+                return .failure(
+                    .unreadable(message: "This server's saved copy of the pool's state is damaged, or was written by a newer agent."))
             }
         }
         guard state.appliedIndex == beginning.snapshot?.index ?? .zero, state.appliedIndex <= first else { return .failure(Self.broken) }

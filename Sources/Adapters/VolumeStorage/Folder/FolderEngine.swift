@@ -22,7 +22,7 @@ struct FolderEngine: FileEngine {
         guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
             throw .other(
                 """
-                The repository's folder \(place.location) is missing on the server that ran the task. `ovm storage ls` shows which servers \
+                The server that ran the task cannot find the repository at \(place.location). `ovm storage ls` shows which servers \
                 have access. Mount the storage on the servers without access.
                 """)
         }

@@ -56,7 +56,7 @@ struct ThinPoolEngine: StorageEngine {
         guard let pool = try thinPool(), identity(of: pool) == place.identity else {
             throw .other(
                 """
-                The repository's thin pool \(place.location) is missing on the server that ran the task. `ovm storage ls` shows \
+                The server that ran the task cannot find the repository (thin pool \(place.location)). `ovm storage ls` shows \
                 which servers have access. On the servers without access, check the thin pool with `lvs`.
                 """)
         }

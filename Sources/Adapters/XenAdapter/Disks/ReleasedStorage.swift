@@ -25,8 +25,8 @@ package struct ReleasedStorage: Sendable {
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is a device or another special file, which users may not attach.",
-                    cure: "Ask an administrator to attach the device by its path in /dev.")
+                    cause: "The disk \(path) is not a regular file. Users may attach only regular files.",
+                    cure: "If you need a device, ask an administrator to attach it by its path in /dev.")
             }
         }
     }

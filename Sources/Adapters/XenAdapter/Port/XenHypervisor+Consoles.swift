@@ -82,7 +82,8 @@ extension XenHypervisor: ConsolePort {
                     channel.eventLoop.makeCompletedFuture { try ChannelConsoleStream(on: channel, lostCause: nil) }
                 }
         } catch {
-            throw .lost(cause: "The display does not answer on the virtual machine's server (VNC port \(address.port)).")
+            throw .lost(
+                cause: "The display does not answer on the virtual machine's server (VNC on \(address.host), port \(address.port)).")
         }
     }
 }

@@ -44,11 +44,13 @@ package enum ExplanationText {
 
     /// The warnings before a migration: the guest is paused, or the target breaks soft rules.
     package static func warnings(of check: MigrationCheckDocument) -> [String] {
+        // The pool will refuse this migration, and gives the reason itself.
+        guard check.obstacle == nil else { return [] }
         let pause = """
             \(check.machine) will be paused during the migration. Server \(check.from) does not support live migration of this guest type.
             """
         let broken = check.servers.first { $0.server == check.chosen }?.brokenRules ?? []
-        return (check.isLive ? [] : [pause]) + broken.map { "Server \($0.message) The migration of \(check.machine) goes ahead." }
+        return (check.isLive ? [] : [pause]) + broken.map { "Warning for \(check.machine): server \($0.message)" }
     }
 
     private static func table(of servers: [ServerExplanationDocument], chosen: String?) -> TextTable {

@@ -149,7 +149,7 @@ package struct PoolFile: Codable, Hashable, Sendable {
             return "a token in the file is empty, too long or has invalid characters"
         }
         for server in servers where NetworkAddress(server.query) == nil {
-            return "a server's address does not have the form HOST:PORT"
+            return "the key `query` of a server must be an address of the form HOST:PORT"
         }
         for server in servers where SHA256Digest(hexadecimal: server.key) == nil {
             return "each field `key` in the list `servers` must be 64 hexadecimal digits"

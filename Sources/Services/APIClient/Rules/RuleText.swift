@@ -41,9 +41,11 @@ package enum RuleText {
         return (shown + rule.tags.map { "tag \($0)" }).joined(separator: ",")
     }
 
-    /// `web01, web02 on alpha`
+    /// `web01, web02 and web03 on alpha`
     private static func text(of breach: RuleBreachDocument) -> String {
         let more = breach.count > breach.machines.count ? ["\(breach.count - breach.machines.count) more"] : []
-        return "\((breach.machines + more).joined(separator: " and ")) on \(breach.server)"
+        let names = breach.machines + more
+        let list = names.count > 1 ? "\(names.dropLast().joined(separator: ", ")) and \(names[names.count - 1])" : names.joined()
+        return "\(list) on \(breach.server)"
     }
 }

@@ -21,7 +21,7 @@ extension PoolClient {
     private static func reason(for volume: VolumeDocument) -> String {
         if !volume.machines.isEmpty { return "also used by \(volume.machines.joined(separator: ", "))" }
         if let template = volume.template { return "template \"\(template)\" uses it" }
-        return "another account owns or uses it"
+        return "it belongs to \(volume.owner.map { "account \($0)" } ?? "another account"), or it is still in use"
     }
 
     /// The message after a virtual machine was deleted with its disks, which names the disks that stay.
