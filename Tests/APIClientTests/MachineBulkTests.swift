@@ -104,7 +104,7 @@ struct MachineBulkTests {
     @Test("the summary says how many failed, and speaks of others only if there are some")
     func summary() {
         #expect(
-            MachineBulk.summary(failures: 2, of: 2) == "The operation failed for all 2 virtual machines. See the reasons above.")
+            MachineBulk.summary(failures: 2, of: 2) == "The operation failed for both virtual machines. See the reasons above.")
         #expect(
             MachineBulk.summary(failures: 1, of: 2)
                 == "The operation succeeded for 1 of 2 virtual machines, and failed for 1. See the reasons above.")

@@ -42,5 +42,12 @@ struct LoginTests {
         #expect(ended.output == "You are logged out.\n", "\(ended)")
         #expect(try ovm("vm ls", file).errors.contains("You are not logged in"))
         #expect(try ovm("vm ls", copy).errors.contains("has expired or is unknown"))
+
+        // The administrator's pool file has a token beside the session.
+        let both = "\(scene.folder)/both.json"
+        try FileManager.default.copyItem(atPath: pool, toPath: both)
+        try #require(try ovm("login --name eva", both, input: Self.password).status == 0)
+        let kept = try ovm("logout", both)
+        #expect(ended.errors.isEmpty && kept.errors.contains("also has a token or a certificate"), "\(kept)")
     }
 }

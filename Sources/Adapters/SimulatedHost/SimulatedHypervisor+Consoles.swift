@@ -49,7 +49,7 @@ extension SimulatedHypervisor: ConsolePort {
             throw .lost(cause: error.cause)
         }
         guard case .consoleLog(let bytes) = reply else { throw .lost(cause: "The simulated host sent the wrong kind of answer.") }
-        guard let bytes else { throw .notRunning(cause: "Virtual machine \(name) has not written anything to its console yet.") }
+        guard let bytes else { throw .notRunning(cause: "The simulated host has no console log for \(name).") }
         return Array(bytes.suffix(ConsoleLimits.logBytes))
     }
 

@@ -150,8 +150,8 @@ extension PlacementRefusal {
                 return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
             }
             return """
-                To share the disk with \(holder.name), set the access mode `w!` in both vm.cfg files. Otherwise stop \(holder.name) \
-                first: `ovm vm stop \(holder.name)`.
+                Detach the disk from one of the two machines with `ovm vm disk detach`, or stop \(holder.name) first: `ovm vm stop \
+                \(holder.name)`. For a cluster file system, set the disk's access mode to `w!` in both vm.cfg files.
                 """
         case .diskElsewhere(let path, _):
             return """
@@ -183,7 +183,10 @@ extension PlacementRefusal {
     private static func adviceAboutSharing(_ path: String) -> String {
         guard !StoragePath.isBelow(path, "/dev") else {
             return
-                "If the disk is on a SAN, the pool must recognize it on each server. `ovm server show SERVER` lists the SAN disks that it recognizes."
+                """
+                If the disk is on a SAN, the pool must recognize it on each server. \
+                `ovm server show SERVER` lists the SAN disks that it recognizes.
+                """
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
         return "If several servers share the folder \(folder), make it a repository: `ovm storage add \(folder.shellWord)`."

@@ -46,7 +46,7 @@ extension PoolState {
             let cure =
                 volume.kind == .iso
                 ? "Eject the CD: `ovm vm cd eject \(machine.name)`."
-                : "Detach the disk: `ovm vm disk detach \(machine.name) DEVICE`. `ovm vm show \(machine.name)` lists the devices."
+                : "Detach the disk: `ovm vm disk detach \(machine.name) \(volume.name)`."
             return ("virtual machine \(machine.name) uses it", cure)
         }
         return template(having: volume).map { ("template \"\($0.name)\" uses it", "Delete the template: `ovm template rm \($0.name)`.") }

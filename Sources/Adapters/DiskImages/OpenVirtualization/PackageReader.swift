@@ -14,10 +14,8 @@ enum PackageReader {
         let descriptors = archive.files.filter { $0.name.lowercased().hasSuffix(".ovf") }
         guard let descriptor = descriptors.first, descriptors.count == 1 else {
             throw file.refusal(
-                """
-                is a tar archive, but not an OVA file. An OVA file contains exactly one .ovf file", "Unpack it with `tar -xf FILE`, then \
-                upload the disk image.
-                """)
+                "is a tar archive, but not an OVA file. An OVA file contains exactly one .ovf file",
+                "Unpack the archive with `tar -xf FILE`, then upload the disk image.")
         }
         let machine = try read(descriptor)
         if let manifest = archive.files.first(where: { $0.name.lowercased().hasSuffix(".mf") }) {

@@ -56,7 +56,8 @@ package enum MachineBulk {
 
     /// The line after an operation of which some parts failed. Each failure was printed before.
     package static func summary(failures: Int, of count: Int) -> String {
-        guard failures < count else { return "The operation failed for all \(count) virtual machines. See the reasons above." }
+        let all = count == 2 ? "both" : "all \(count)"
+        guard failures < count else { return "The operation failed for \(all) virtual machines. See the reasons above." }
         return
             """
             The operation succeeded for \(count - failures) of \(count) virtual machines, and failed for \(failures). See the reasons above.

@@ -140,7 +140,10 @@ package enum MachineText {
     package static func warning(beforeDisplayOf machine: MachineDocument) -> String? {
         guard machine.server == nil else { return nil }
         let command = machine.status == "Suspended" ? "resume" : "start"
-        return "\(machine.name) is not running, so it has no display yet. Run `ovm vm \(command) \(machine.name)` before you connect."
+        return """
+            \(machine.name) is not running, so it has no display yet. Run `ovm vm \(command) \(machine.name)` in another terminal. \
+            This command keeps waiting.
+            """
     }
 
     /// The maximum number of tags in the output.

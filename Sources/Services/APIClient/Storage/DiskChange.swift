@@ -33,12 +33,7 @@ extension PoolClient {
                     """)
         }
         let changed = try await attachDisk("\(volume.path),raw,\(device),w", to: machine)
-        return DiskChange(
-            changed: changed,
-            note: """
-                In the guest, the disk "\(name)" is \(device). For another device name, detach the disk, then attach it again: \
-                `ovm vm disk attach \(machine) '\(name),raw,DEVICE,w'`.
-                """)
+        return DiskChange(changed: changed, note: "In the guest, the disk \"\(name)\" is \(device).")
     }
 
     /// Detaches a disk.

@@ -17,8 +17,8 @@ extension OpenAPIProblems {
         "deleteVolume": PoolRefusal(
             .volumeInUse,
             """
-            Disk "web01-disk1" cannot be deleted, because virtual machine web01 uses it. Detach the disk: `ovm vm disk detach web01 \
-            DEVICE`. `ovm vm show web01` lists the devices.
+            Disk "web01-disk1" cannot be deleted, because virtual machine web01 uses it. \
+            Detach the disk: `ovm vm disk detach web01 web01-disk1`.
             """),
         "createTemplate": PoolRefusal(
             .templateNameTaken,

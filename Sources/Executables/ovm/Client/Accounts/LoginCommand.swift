@@ -146,6 +146,9 @@ struct LogoutCommand: AsyncParsableCommand {
             }
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
+            if try store.read().hasCredential {
+                Console.note("The pool file \(store.path) also has a token or a certificate. Your next commands will use that.\n")
+            }
         }
     }
 }
