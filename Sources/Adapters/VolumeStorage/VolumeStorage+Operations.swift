@@ -116,6 +116,6 @@ extension VolumeStorage {
     }
 
     static func tooSmall(_ original: String) -> StorageStop {
-        .other("\(original) does not fit into the new disk. Request a larger size, then try again.")
+        .other("\(original) is larger than the size that was planned for the copy. Request a larger size, then try again.")
     }
 }

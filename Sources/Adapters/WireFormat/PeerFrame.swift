@@ -66,7 +66,7 @@ package enum PeerFrameCoding {
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
-            throw WireError("This agent is too old for the data in that message. Update the agent on this server.")
+            throw WireError("The message passes on changes from a newer agent, and this agent is too old to encode them. Update the agent on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

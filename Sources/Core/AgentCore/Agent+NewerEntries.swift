@@ -36,8 +36,8 @@ extension Agent {
             .notice(
                 .error,
                 """
-                Server \(serverName(sender)) sent a change from a newer agent version (index \(entry.index)). \
-                \(entry.cause) This agent cannot apply the change, and will probably stop soon. \
+                Server \(serverName(sender)) sent entry \(entry.index) of the pool's log, but this agent is too old to read it. \
+                \(entry.cause) This agent will probably stop soon. \
                 Install the newest agent version on this server.
                 """))
     }
@@ -70,7 +70,7 @@ extension Agent {
         guard raft.configuration.isMajority(holders) else { return }
         halt(
             """
-            This agent cannot read a change from a newer agent version (index \(index)). \(entry.cause) \
+            This agent is too old to read entry \(index) of the pool's log. \(entry.cause) \
             Install the newest agent version on this server, then start the agent again.
             """, &effects)
     }

@@ -150,8 +150,8 @@ extension PlacementRefusal {
                 return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
             }
             return """
-                Detach the disk from one of the two machines with `ovm vm disk detach`, or stop \(holder.name) first: `ovm vm stop \
-                \(holder.name)`. For a cluster file system, set the disk's access mode to `w!` in both vm.cfg files.
+                Detach the disk from \(holder.name) (`ovm vm disk detach`), or stop \(holder.name) first: `ovm vm stop \(holder.name)`. \
+                For a cluster file system, set the disk's access mode to `w!` in both vm.cfg files.
                 """
         case .diskElsewhere(let path, _):
             return """
@@ -184,8 +184,7 @@ extension PlacementRefusal {
         guard !StoragePath.isBelow(path, "/dev") else {
             return
                 """
-                If the disk is on a SAN, the pool must recognize it on each server. \
-                `ovm server show SERVER` lists the SAN disks that it recognizes.
+                If the disk is on a SAN, connect each server to that disk. To list a server's SAN disks, run `ovm server show SERVER`.
                 """
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path

@@ -42,7 +42,7 @@ extension PoolState {
         var sentences = ["Only an administrator may use \(Self.list(foreign)) as a disk."]
         if !settings.isEmpty { sentences.append("These settings also need an administrator: \(Self.list(settings)).") }
         sentences.append(
-            "Ask an administrator to make this change. An administrator can also open a folder to users: `ovm pool set --release FOLDER`.")
+            "Ask an administrator to make this change, or to let users attach that disk (`ovm pool set --release PATH`).")
         if !released.isEmpty { sentences.append("You can already use disks in \(Self.list(released)).") }
         if !repositories.isEmpty { sentences.append("To get a new disk instead, run `ovm disk create`.") }
         throw Refused(.administratorNeeded, sentences.joined(separator: " "))

@@ -127,7 +127,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                At most \(PoolLimits.releasedPaths) paths can be opened to users with `--release`. \
+                The pool has reached its limit of \(PoolLimits.releasedPaths) paths for `--release`. \
                 To make room, replace several of them with \
                 their parent folder: `ovm pool set --release PARENT --unrelease PATH1 --unrelease PATH2`.
                 """)

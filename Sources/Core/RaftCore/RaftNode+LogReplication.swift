@@ -176,7 +176,7 @@ extension RaftNode {
         guard !contradictsCommitted(previousIndex, previousTerm, entries) else {
             return effects.append(
                 .peerNotice(
-                    sender, "sent changes that contradict this server's pool database (Raft term \(term)). The changes were ignored."))
+                    sender, "sent changes that contradict this server's pool database. The changes were ignored. [Raft term \(term)]"))
         }
         // Every later leader has the entries that are committed here (leader completeness, Raft §5.4.3).
         guard previousIndex <= commitIndex || log.term(at: previousIndex) == previousTerm else {

@@ -357,7 +357,7 @@ extension RaftNode {
     mutating func hearLeader(_ sender: ServerID) -> Bool {
         guard role != .leader, leaderOfTerm == nil || leaderOfTerm == sender else {
             effects.append(
-                .peerNotice(sender, "claims to be the master, but was not elected (Raft term \(term)). Its message was ignored."))
+                .peerNotice(sender, "claims to be the master, but was not elected. Its message was ignored. [Raft term \(term)]"))
             return false
         }
         if role != .follower || leader != sender { follow(sender, in: term) }

@@ -19,7 +19,7 @@ package enum ClientError: Error, Hashable, Sendable {
 
     private static let noMaster = "No Server Pool Master can be reached."
     private static let cureOfNoMaster =
-        "If agents are down, start them: `systemctl start ovm-agent`. The pool needs more than half of the servers that elect the master."
+        "If agents are down, start them: `systemctl start ovm-agent`. More than half of the voting servers must be running."
 
     /// One line, with one or more sentences for the cause and one for the remedy.
     package var message: String {

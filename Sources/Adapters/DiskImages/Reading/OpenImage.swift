@@ -16,7 +16,10 @@ final class OpenImage: ByteSource {
             close(descriptor)
             throw VolumeError(
                 .other,
-                "The pool has stored \(PlainText.shown(name)) in a repository, but it is no longer a regular file there. Run `ovm storage check`, then try again."
+                """
+                The server cannot read its copy of \(PlainText.shown(name)), because that copy is not a regular file. \
+                Run `ovm storage check`, then try again.
+                """
             )
         }
         length = Int64(max(0, lseek(descriptor, 0, SEEK_END)))

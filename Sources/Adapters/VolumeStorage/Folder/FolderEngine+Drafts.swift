@@ -20,7 +20,7 @@ extension FolderEngine {
         if let original {
             let source = try open(original)
             guard try source.status().bytes <= bytes else {
-                throw .other("\(source.path) does not fit into the new disk. Request a larger size, then try again.")
+                throw .other("\(source.path) is larger than the size that was planned for the copy. Request a larger size, then try again.")
             }
             isShared = try CloningTrials.clone(source, to: draft)
         }

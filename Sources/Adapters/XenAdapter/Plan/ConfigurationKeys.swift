@@ -96,7 +96,7 @@ struct ConfigurationKeys {
     }
 
     mutating func warnShape(_ key: String, _ expected: String) {
-        warn(key, isUnused: true, "The key `\(key)` is ignored, because its value is not \(expected).")
+        warn(key, isUnused: true, "The key `\(key)` is ignored, because its value is invalid. Use \(expected).")
     }
 
     /// Returns all warnings in the order of the text, including those about unused keys.

@@ -80,7 +80,7 @@ extension ConfigurationParser {
 
     private func refuseEscape(at position: SourcePosition) -> DomainConfigurationError {
         refusal(
-            at: position, cause: "The value has an invalid character code after a backslash.",
+            at: position, cause: "A backslash is followed by an invalid character code.",
             cure: "Write a valid code, such as \\x41 for the letter A. For a plain backslash, write two backslashes.")
     }
 }

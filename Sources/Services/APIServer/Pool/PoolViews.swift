@@ -32,8 +32,7 @@ extension PoolDocument {
 
     private static let obstacleWithoutMaster = """
         The pool has no Server Pool Master, so nothing can be changed. Start the agents that are down. \
-        The pool needs more than half of the servers that elect the master. \
-        If too many of those are lost for good, read `ovm pool recover --help`.
+        More than half of the voting servers must be running. If too many servers are lost for good, read `ovm pool recover --help`.
         """
 
     init(_ state: PoolView, _ pool: PoolSummary) {

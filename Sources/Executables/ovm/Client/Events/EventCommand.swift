@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "Some old events about tags are missing from this list (up to log index \(index)).\n")
+                        "The pool has deleted old events about tags, up to index \(index). This list does not show them.\n")
                 }
             }
         }
