@@ -53,7 +53,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration is below zero or longer than a day."
         case .notEnded(let number):
-            "The guest's memory cannot be dumped, because domain \(number) is not in the state crashed or shutdown."
+            "The guest's memory cannot be dumped, because domain \(number) is not in the state `crashed` or `shutdown`."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number):
             "The suspend was aborted, because the agent stopped. The guest (domain \(number)) is running again."

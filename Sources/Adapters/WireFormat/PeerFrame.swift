@@ -66,7 +66,8 @@ package enum PeerFrameCoding {
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
-            throw WireError("The message passes on changes from a newer agent, and this agent is too old to encode them. Update the agent on this server.")
+            throw WireError(
+                "The message has changes from a newer agent, which this agent is too old to pass on. Update the agent on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

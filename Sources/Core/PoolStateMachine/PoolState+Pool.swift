@@ -116,7 +116,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) contains operating system files. `--release` would open it to the pool's users. \
+                The folder \(folder) contains operating system files. With `--release`, users could attach these files as disks. \
                 Choose a folder that contains only disks.
                 """
             )

@@ -10,7 +10,7 @@ struct PackageManifest {
 
     init(_ manifest: ForeignBytes) throws(VolumeError) {
         guard manifest.length <= Self.longest else {
-            throw manifest.refusal("(the list of checksums in the OVA file) is too large", Self.advice)
+            throw manifest.refusal("(the list of checksums in the OVA file) is too large, and is probably damaged", Self.advice)
         }
         let text = String(decoding: try manifest.bytes(at: 0, count: Int(manifest.length)), as: UTF8.self)
         var entries: [(RunningDigest.Algorithm, String, String)] = []

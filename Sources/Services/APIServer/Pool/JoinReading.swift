@@ -82,7 +82,7 @@ struct JoinReading: Sendable {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
             throw .badField(
                 "signingRequestCode", text,
-                expected: "base64url(HMAC-SHA-256(the join token's secret, the signing request))")
+                expected: "base64url(HMAC-SHA-256(KEY, MESSAGE)). KEY is the join token's secret, and MESSAGE is the signing request")
         }
         return bytes
     }

@@ -21,7 +21,9 @@ extension PoolAPI {
     func beginBrowserLogin(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         try admitStranger(request)
         let path = request.query["to"]
-        if let path, !LoginCookie.isLocal(path) { throw .badField("to", path, expected: "the path of a page of this server") }
+        if let path, !LoginCookie.isLocal(path) {
+            throw .badField("to", path, expected: "a URL path that begins with a slash, such as /ui/vms")
+        }
         let login = LoginCookie.begin(answerAddress: try Self.answerAddress(request))
         let address = try await asking { port throws(SignOnFailure) in try await port.address(of: login) }
         return Self.redirect(to: address, [LoginCookie.field(for: login, path: path)])

@@ -135,7 +135,7 @@ extension PoolAPI {
     static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
         APIRefusal(
             .gone, cause: "The upload (task \(task)) has already ended\(state == .failed ? " with an error" : "").",
-            cure: cause.isEmpty ? "Check the volume with GET /v1/volumes." : cause)
+            cure: cause.isEmpty ? "To see whether the file is complete, send GET /v1/volumes." : cause)
     }
 
     /// Takes a seat for a request that sends a part of a file, because each one needs memory.
