@@ -214,6 +214,17 @@ struct VolumeTests {
         _ = try pool.scene.task(pool.scene.apply(.volume(data, .delete)))
     }
 
+    @Test("the advice to detach names the disk, unless a device could have that name", arguments: [("data", "data"), ("xvda", "DEVICE")])
+    func advisesDetach(name: String, argument: String) throws {
+        var pool = try StorageScene()
+        try pool.makeVolume(name)
+        pool.scene.apply(.createMachine(try StorageScene.machine("web", disks: [MachineDisk("/repo/disks/\(name).img", .sharedWrite)])))
+
+        let used = pool.scene.apply(.volume(try StorageScene.reference(name), .delete))
+
+        #expect(Self.message(used).hasSuffix("`ovm vm disk detach web \(argument)`."))
+    }
+
     @Test("a caller that has not seen the newest change of a volume is refused")
     func checksVersions() throws {
         var pool = try StorageScene()

@@ -35,7 +35,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):
-            "The name \(name.debugDescription) is neither a DNS name nor an IP address. Correct the host name in your option `--query`."
+            "The name \(name.debugDescription) is neither a DNS name nor an IP address. Check the host name in your option `--query`."
         case .keyFileUnsafe(let path, let reason):
             """
             The private key \(path) \(reason). \

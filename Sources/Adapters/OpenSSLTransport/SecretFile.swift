@@ -48,9 +48,10 @@ package enum SecretFile {
         guard status.st_uid == geteuid() else {
             throw .keyFileUnsafe(
                 path: path,
-                reason:
-                    "belongs to user ID \(status.st_uid), but ovm runs with user ID \(geteuid()). Run ovm as the file's owner, or change the owner with `chown`"
-            )
+                reason: """
+                    belongs to user ID \(status.st_uid), but ovm runs with user ID \(geteuid()). \
+                    Run ovm as the file's owner, or change the owner with `chown`
+                    """)
         }
         guard mode & ~secretMode == 0 else {
             throw .keyFileUnsafe(path: path, reason: "has mode 0\(String(mode, radix: 8)) instead of 0600. Run `chmod 600 \(path)`")

@@ -42,7 +42,9 @@ extension PoolState {
         var sentences = ["Only an administrator may use \(Self.list(foreign)) as a disk."]
         if !settings.isEmpty { sentences.append("These settings also need an administrator: \(Self.list(settings)).") }
         sentences.append(
-            "Ask an administrator to make this change, or to let users attach that disk (`ovm pool set --release PATH`).")
+            """
+            Ask an administrator to make this change. Administrators can allow paths outside the repositories with `ovm pool set --release`.
+            """)
         if !released.isEmpty { sentences.append("You can already use disks in \(Self.list(released)).") }
         if !repositories.isEmpty { sentences.append("To get a new disk instead, run `ovm disk create`.") }
         throw Refused(.administratorNeeded, sentences.joined(separator: " "))

@@ -127,7 +127,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The pool has reached its limit of \(PoolLimits.releasedPaths) paths for `--release`. \
+                The pool allows at most \(PoolLimits.releasedPaths) paths for `--release`. \
                 To make room, replace several of them with \
                 their parent folder: `ovm pool set --release PARENT --unrelease PATH1 --unrelease PATH2`.
                 """)

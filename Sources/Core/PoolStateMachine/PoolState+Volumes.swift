@@ -43,10 +43,13 @@ extension PoolState {
                 let action = volume.kind == .iso ? "eject the CD" : "detach the disk"
                 return ("another user's virtual machine uses it", "Ask a manager to \(action) first.")
             }
+            // The command tries device names first, such as xvda, d0p1 or 51712. With such a disk name, it could detach another disk.
+            let name = volume.name.text
+            let isLikeDevice = ["xvd", "hd", "sd"].contains { name.hasPrefix($0) } || name.dropFirst().first?.isNumber == true
             let cure =
                 volume.kind == .iso
                 ? "Eject the CD: `ovm vm cd eject \(machine.name)`."
-                : "Detach the disk: `ovm vm disk detach \(machine.name) \(volume.name)`."
+                : "Detach the disk: `ovm vm disk detach \(machine.name) \(isLikeDevice ? "DEVICE" : name)`."
             return ("virtual machine \(machine.name) uses it", cure)
         }
         return template(having: volume).map { ("template \"\($0.name)\" uses it", "Delete the template: `ovm template rm \($0.name)`.") }

@@ -144,9 +144,12 @@ struct LogoutCommand: AsyncParsableCommand {
                 // If the session has already ended, only the file has to change.
                 guard case .problem(let problem) = error, problem.kind == .unauthenticated else { throw error }
             }
+            // The file is read first, because the end of the session may delete it.
+            var rest = try store.read()
+            rest.session = nil
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
-            if try store.read().hasCredential {
+            if rest.hasCredential {
                 Console.note("The pool file \(store.path) also has a token or a certificate. Your next commands will use that.\n")
             }
         }
