@@ -28,7 +28,7 @@ else
 fi
 
 status=0
-"$tests" --testing-library swift-testing --no-parallel --skip "$computing" --skip "$waiting" || status=1
+"$tests" --testing-library swift-testing --no-parallel --skip "$computing" --skip "$waiting" > >(tee "$logs/others") 2>&1 || status=1
 for process in "${processes[@]}"; do wait "$process" || status=1; done
 echo "The tests that only compute:"
 cat "$logs/computing"
@@ -36,4 +36,13 @@ echo "The tests that mostly wait:"
 cat "$logs/waiting"
 echo "The tests of the web UI:"
 cat "$logs/web"
+# A reader of a long log often sees only its end, so the failures come last.
+if [ $status != 0 ]; then
+  echo "Tests have failed:"
+  for name in others computing waiting; do
+    grep -a -A3 'recorded an issue\|Fatal error\|Program crashed' "$logs/$name" | cut -c1-600 | head -20
+    grep -aq 'Test run with .* passed' "$logs/$name" || echo "The group \"$name\" ended with: $(tail -1 "$logs/$name")"
+  done
+  grep -a '^FAILED\|^ERROR' "$logs/web" | head -10
+fi
 exit $status
