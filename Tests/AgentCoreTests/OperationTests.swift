@@ -114,6 +114,59 @@ struct OperationTests {
         #expect(next.domains.map(\.ownership?.epoch) == [found.epoch])
     }
 
+    /// A machine that has just started, and has one action for every end of its guest.
+    private static func justStarted(_ action: MachineEndAction, _ scene: inout AgentScene) throws -> VirtualMachineID {
+        let actions = MachineEndActions(onPowerOff: action, onReboot: action, onCrash: action)
+        let definition = MachineDefinition(
+            name: try #require(VirtualMachineName("brief")), uuid: UniqueIdentifier(high: 7, low: 7), configuration: "name='brief'",
+            requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(512), virtualCPUs: 1, endActions: actions),
+            preferredServers: [])
+        guard case .done(.machine(let machine)) = try scene.submit(.createMachine(definition)) else { throw AgentScene.NoAnswer() }
+        _ = try scene.submit(.startMachine(machine))
+        obey(&scene)
+        try #require(try scene.machine(machine).status == .running)
+        return machine
+    }
+
+    @Test("a guest is restarted only if it has run for 10 s", arguments: [DomainEnd.powerOff, .reboot, .crash], [2, 12])
+    func avoidsRestartLoop(_ end: DomainEnd, seconds: Int) throws {
+        var scene = try ReconciliationTests.serving()
+        let machine = try Self.justStarted(.restart, &scene)
+        scene.elapse(.seconds(seconds))
+
+        Self.replace(scene.domains[0].domain, .ended(end), &scene)
+        scene.step(.domainsChanged)
+        settle(&scene)
+
+        let found = try scene.machine(machine)
+        #expect(found.status == (seconds < 10 ? .error : .running), "\(found.cause)")
+        #expect(found.cause.contains("to avoid a restart loop") == (seconds < 10))
+    }
+
+    @Test("an early end is no error if no restart was wanted", arguments: [DomainEnd.powerOff, .reboot])
+    func acceptsEarlyEnd(_ end: DomainEnd) throws {
+        var scene = try ReconciliationTests.serving()
+        let machine = try Self.justStarted(.destroy, &scene)
+
+        Self.replace(scene.domains[0].domain, .ended(end), &scene)
+        scene.step(.domainsChanged)
+        settle(&scene)
+
+        let found = try scene.machine(machine)
+        #expect(found.status == .poweredOff && !found.cause.contains("restart loop"), "\(found.cause)")
+    }
+
+    @Test("a stop just after the start is no restart loop")
+    func stopsEarly() throws {
+        var scene = try ReconciliationTests.serving()
+        let machine = try Self.justStarted(.restart, &scene)
+
+        _ = try scene.submit(.stopMachine(machine, force: false))
+        settle(&scene)
+
+        #expect(try scene.machine(machine).status == .poweredOff)
+    }
+
     @Test("a resize fails with the reason if its machine was paused in the meantime")
     func resizeFindsPaused() throws {
         var scene = try ReconciliationTests.serving()

@@ -150,7 +150,12 @@ long "a guest crashes: dumped, started again" 'machine dumped pv "act=crash afte
   until_true $PATIENCE "[ \$(of dumped epoch) -ge 2 ]"; pool event ls --object vm/dumped | grep vm-core-dumped
   pool vm stop dumped --force; is_true dumped
   in_dom0 "stat -c \"%a %s %n\" /var/lib/xen/dump/dumped-*.core; rm /var/lib/xen/dump/dumped-*.core" | grep "^600 "'
-long "a guest crashes at once: not started again" 'machine dies pv "act=crash after=2" "on_crash = \"restart\""; pool vm start dies; becomes dies Error; until_true $PATIENCE "in_dom0 gone dies"; of dies cause'
+# With so little memory the kernel ends before it boots. So the step does not depend on the speed of the emulated CPU.
+long "a guest ends at once: not started again" 'machine dies pv "mem=4M" "on_crash = \"restart\"
+on_poweroff = \"restart\""; pool vm start dies || true; becomes dies Error; until_true $PATIENCE "in_dom0 gone dies"; of dies cause | grep "restart loop"'
+long "a new name keeps the console log" 'pool vm rename off quiet; pool vm console quiet --log | grep -a -m1 -o "GUEST up.*"'
+long "a used name does not give its log away" 'pool vm rename dies off; [ "$(pool vm console off --log | grep -ac "GUEST up")" = 0 ]
+  pool vm rename off dies; pool vm rename quiet off'
 long "a guest powers off without an agent" 'pool vm start off; kill_agent; in_dom0 "until_true $PATIENCE \"case \\\$(state off) in *s*) ;; *) false;; esac\""
   start_agent; becomes off PoweredOff; is_true off'
 long "a guest ignores the stop: destroyed" 'machine deaf pv act=deaf; pool vm start deaf; counts_on deaf; pool vm stop deaf --force --timeout 3s; is deaf PoweredOff; is_true deaf'

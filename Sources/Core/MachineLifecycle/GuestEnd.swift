@@ -114,10 +114,15 @@ extension VirtualMachine {
         return insist(on: .destroy(domain: domain.domain), attempts, agent)
     }
 
-    /// Whether a restart would probably not help. The time counts from the first report of this run of the agent.
+    /// Whether the vm.cfg asks for a restart that would probably not help. The time counts from the first report of this run of the agent.
+    ///
+    /// A power-off counts too: a kernel that cannot boot may power off instead of crashing.
     private func isTooSoon(_ reason: MachineStopReason, _ attempts: Attempts, _ agent: AgentView) -> Bool {
-        if case .reboot? = placement?.order?.action { return false }
-        guard reason != .poweredOffItself, let since = attempts.runningSince else { return false }
+        switch placement?.order?.action {
+        case .reboot, .stop: return false
+        default: break
+        }
+        guard requirements.endActions.action(for: reason)?.isRestart == true, let since = attempts.runningSince else { return false }
         return agent.now - since < agent.limits.restartFloor
     }
 
@@ -176,9 +181,9 @@ extension MachinePlacement {
 
     fileprivate func offReason(after reason: MachineStopReason) -> OffReason {
         switch reason {
-        case .requested, .poweredOffItself, .startInterrupted: .stopped
-        // The configuration can treat a reboot as a stop. If the guest ended too soon, a restart was wanted but refused.
-        case .rebootedItself: end?.isTooSoon == true ? .failed : .stopped
+        case .requested, .startInterrupted: .stopped
+        // If the guest ended too soon, a restart was wanted but refused.
+        case .poweredOffItself, .rebootedItself: end?.isTooSoon == true ? .failed : .stopped
         case .crashed, .vanished, .startFailed: .failed
         }
     }

@@ -110,7 +110,11 @@ extension VirtualMachine {
             guard end.isTooSoon else { return (end.reason, sentence) }
             let floor = agent.limits.restartFloor.components.seconds
             return (
-                end.reason, "\(sentence) The guest had run for less than \(floor) s, so the pool leaves it off to avoid a restart loop."
+                end.reason,
+                """
+                \(sentence) The guest had run for less than \(floor) s, so the pool leaves it off to avoid a restart loop. \
+                Read the guest's last output: `ovm vm console \(name) --log`.
+                """
             )
         }
         guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.sentence) }
