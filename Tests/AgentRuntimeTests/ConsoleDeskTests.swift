@@ -63,7 +63,7 @@ private final class FakeHost: HypervisorPort, ConsolePort, ConsoleGateway {
         return console
     }
 
-    func consoleLog(ofDomainNamed name: String) async throws(ConsoleFailure) -> [UInt8] { Array("log of \(name)".utf8) }
+    func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8] { Array("the log".utf8) }
     func tidyConsoleLogs(_ review: ConsoleLogReview) async {}
 
     func open(_ request: ConsoleRequest, on server: ServerID) async throws(ConsoleFailure) -> any ConsoleStream {
@@ -229,7 +229,7 @@ struct ConsoleDeskTests {
             await #expect(throws: ConsoleFailure.self) { _ = try await desk.open(try request(epoch: 4), on: ServerID(1)) }
             let log = try await open(desk, .log)
 
-            #expect(try await read(log, "log of web01") == "log of web01")
+            #expect(try await read(log, "the log") == "the log")
             #expect(try await log.read() == nil)
             #expect(host.opened.isEmpty && host.asked.isEmpty)
         }

@@ -178,6 +178,21 @@ struct ConsoleCommandTests {
         #expect(log.output.contains("\r\nshared\u{1D}\r\n"))
     }
 
+    @Test("the log belongs to the virtual machine, not to its name")
+    func logAfterRename() throws {
+        for name in ["first", "second"] {
+            try #require(try ovm("vm", "create", name, "--memory", "64M").status == 0)
+            try #require(try ovm("vm", "start", name).status == 0)
+            try #require(try ovm("vm", "stop", name, "--force").status == 0)
+        }
+
+        try #require(try ovm("vm", "rename", "first", "third").status == 0)
+        try #require(try ovm("vm", "rename", "second", "first").status == 0)
+
+        #expect(try ovm("vm", "console", "--log", "first").output.contains("Simulated guest second"))
+        #expect(try ovm("vm", "console", "--log", "third").output.contains("Simulated guest first"))
+    }
+
     @Test("the console closes when the virtual machine stops; there is none for a virtual machine that is off or missing")
     func ends() throws {
         let machine = try elsewhere().machine

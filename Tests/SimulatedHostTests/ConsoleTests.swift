@@ -58,12 +58,12 @@ struct ConsoleTests {
             while last != nil { last = try await second.read() }
 
             #expect(prompt.contains("root@machine-7"))
-            let log = String(decoding: try await client.consoleLog(ofDomainNamed: "machine-7"), as: UTF8.self)
+            let log = String(decoding: try await client.consoleLog(of: VirtualMachineID(7)), as: UTF8.self)
             #expect(log.contains("Simulated guest machine-7") && log.contains("root@machine-7:~$ "))
             await client.tidyConsoleLogs(ConsoleLogReview(placed: ["machine-7"], deleted: ["machine-7": .zero]))
-            _ = try await client.consoleLog(ofDomainNamed: "machine-7")
+            _ = try await client.consoleLog(of: VirtualMachineID(7))
             await client.tidyConsoleLogs(ConsoleLogReview(placed: [], deleted: ["machine-7": .zero]))
-            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(ofDomainNamed: "machine-7") }
+            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(of: VirtualMachineID(7)) }
         }
     }
 
@@ -115,13 +115,13 @@ struct ConsoleTests {
             while count < 8_000_000, let bytes = try await reader.read() { count += bytes.count }
 
             #expect(try await client.listDomains().count == 1)
-            #expect(try await client.consoleLog(ofDomainNamed: "machine-7").count == ConsoleLimits.logBytes)
+            #expect(try await client.consoleLog(of: VirtualMachineID(7)).count == ConsoleLimits.logBytes)
             reader.close(nil)
             sleeper.close(nil)
         }
     }
 
-    @Test("a missing domain has no console, and an unknown name has no log")
+    @Test("a missing domain has no console, and an unknown machine has no log")
     func absent() async throws {
         try await withServedHost { (_, client) async throws in
             for kind in [ConsoleKind.text, .display] {
@@ -129,7 +129,7 @@ struct ConsoleTests {
                     _ = try await client.console(of: 9, kind)
                 }
             }
-            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(ofDomainNamed: "machine-9") }
+            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(of: VirtualMachineID(9)) }
         }
     }
 }

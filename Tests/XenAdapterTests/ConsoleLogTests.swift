@@ -16,25 +16,84 @@ struct ConsoleLogTests {
         try FileManager.default.setAttributes([.modificationDate: date], ofItemAtPath: "\(folder)/\(file)")
     }
 
+    private var files: [String] { get throws { try FileManager.default.contentsOfDirectory(atPath: folder).sorted() } }
+
+    /// Does what the start of a machine does, before xenconsoled writes.
+    private func start(_ machine: UInt64, as name: String, pool: UInt64 = 1) throws {
+        let owner = DomainOwnership(pool: PoolID(high: 0, low: pool), machine: VirtualMachineID(machine), epoch: PlacementEpoch(1))
+        ConsoleLogFolder(folder).claim(try #require(VirtualMachineName(name)), for: owner)
+    }
+
+    private func log(of machine: UInt64) throws -> String {
+        String(decoding: try ConsoleLogFolder(folder).tail(of: VirtualMachineID(machine)), as: UTF8.self)
+    }
+
+    @Test("a machine that gets a used name cannot read the log of the former owner")
+    func separatesOwners() throws {
+        defer { unlinkFolder() }
+        try start(1, as: "web")
+        try write("guest-web.log", "secret")
+        try write("guest-web--incoming.log", "secret")
+        #expect(throws: ConsoleFailure.self) { try log(of: 2) }
+
+        try start(2, as: "web")
+        #expect(try files.filter { $0.hasPrefix("guest-") } == [])
+        try write("guest-web.log", "public")
+
+        #expect(try log(of: 2) == "public")
+        #expect(throws: ConsoleFailure.self) { try log(of: 1) }
+    }
+
+    @Test("the log follows its machine through a restart and a rename")
+    func followsMachine() throws {
+        defer { unlinkFolder() }
+        try start(1, as: "web")
+        try write("guest-web.log", "boot")
+
+        try start(1, as: "web")
+        try start(1, as: "shop")
+
+        #expect(try log(of: 1) == "boot")
+        #expect(try files.count == 2 && files[0] == "guest-shop.log")
+    }
+
+    @Test("the logs of an unmanaged domain and of another pool reach no machine")
+    func ignoresStrangers() throws {
+        defer { unlinkFolder() }
+        try start(2, as: "db", pool: 9)
+        try write("guest-db.log", "another pool")
+        try write("guest-web.log", "xl")
+
+        try start(1, as: "web")
+
+        for machine: UInt64 in [1, 2] { #expect(throws: ConsoleFailure.self) { try log(of: machine) } }
+        #expect(try files.filter { $0.hasPrefix("guest-") } == ["guest-web.log.old"])
+    }
+
     @Test("after a migration, the newest log counts, whatever its name")
     func readsNewest() throws {
         defer { unlinkFolder() }
+        try start(1, as: "web")
         try write("guest-web.log", "old", time: 1_000)
         try write("guest-web--incoming.log", "new", time: 2_000)
 
-        #expect(try ConsoleLogFolder(folder).tail(ofDomainNamed: "web") == Array("new".utf8))
+        #expect(try log(of: 1) == "new")
     }
 
     @Test("the log of a deleted machine is deleted, unless a later domain has written to it")
     func deletes() throws {
         defer { unlinkFolder() }
-        for name in ["gone", "again", "placed", "other"] { try write("guest-\(name).log", name, time: name == "again" ? 2_000 : 1_000) }
+        for (number, name) in ["gone", "again", "placed", "other"].enumerated() {
+            try start(UInt64(number), as: name)
+            try write("guest-\(name).log", name)
+        }
+        for file in try files { try write(file, "", time: file == "guest-again.log" ? 2_000 : 1_000) }
         let time = PoolTime(milliseconds: 1_000_000)
 
         ConsoleLogFolder(folder).tidy(ConsoleLogReview(placed: ["placed"], deleted: ["gone": time, "again": time, "placed": time]))
 
-        let left = try FileManager.default.contentsOfDirectory(atPath: folder).sorted()
-        #expect(left == ["guest-again.log", "guest-other.log", "guest-placed.log"])
+        #expect(try files.prefix(3) == ["guest-again.log", "guest-other.log", "guest-placed.log"])
+        #expect(try files.count == 6, "each log keeps its claim")
     }
 
     @Test("a long log is shortened to its end, and xenconsoled goes on behind it")

@@ -99,8 +99,9 @@ final class HostDesk {
             attach(request.id, connection, domain, consoles.attachText(of: domain, to: connection))
         case .attachDisplay(let domain):
             attach(request.id, connection, domain, consoles.attachDisplay(of: domain, to: connection))
-        case .consoleLog(let name):
-            connection.answer(request.id, .consoleLog(consoles.log(ofDomainNamed: name).map { Data($0.suffix(ConsoleLimits.logBytes)) }))
+        case .consoleLog(let machine):
+            let log = consoles.log(of: VirtualMachineID(machine))
+            connection.answer(request.id, .consoleLog(log.map { Data($0.suffix(ConsoleLimits.logBytes)) }))
         case .deleteLogs(let names):
             consoles.deleteLogs(ofDomainsNamed: Set(names))
             connection.answer(request.id, .logsDeleted)

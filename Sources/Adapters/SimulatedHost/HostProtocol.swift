@@ -27,7 +27,7 @@ enum HostCall: Codable, Sendable {
     case attachText(domain: UInt32)
     /// The same for the domain's display.
     case attachDisplay(domain: UInt32)
-    case consoleLog(name: String)
+    case consoleLog(machine: UInt64)
     /// Deletes the logs of domains that have gone.
     case deleteLogs(names: [String])
 }
@@ -60,7 +60,7 @@ enum HostReply: Codable, Sendable {
     case changed
     /// `refusal` is a sentence if nothing was attached.
     case attached(refusal: String?)
-    /// The end of the log, or nil if no domain with this name is known.
+    /// The end of the log, or nil if no domain of this machine is known.
     case consoleLog(Data?)
     case logsDeleted
 }

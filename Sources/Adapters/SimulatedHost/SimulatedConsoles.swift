@@ -12,7 +12,7 @@ final class SimulatedConsoles {
     private let eventLoop: any EventLoop
     private var guests: [UInt32: SimulatedTerminal] = [:]
     private var viewers: [ObjectIdentifier: UInt32] = [:]
-    private var logs: [(name: String, tail: [UInt8])] = []
+    private var logs: [(machine: VirtualMachineID?, name: String, tail: [UInt8])] = []
 
     init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
@@ -22,7 +22,8 @@ final class SimulatedConsoles {
         switch event.kind {
         case .booted, .dumped, .imageWritten, .imageRemoved, .sent: break
         case .imageConsumed, .received: guests[domain.number]?.goOn()
-        case .created: guests[domain.number] = SimulatedTerminal(name: domain.name, eventLoop: eventLoop)
+        case .created:
+            guests[domain.number] = SimulatedTerminal(name: domain.name, machine: domain.ownership?.machine, eventLoop: eventLoop)
         case .started: guests[domain.number]?.start()
         case .paused: guests[domain.number]?.isRunning = false
         case .ended(let end): guests[domain.number]?.end(end.rawValue)
@@ -33,14 +34,14 @@ final class SimulatedConsoles {
     private func remove(_ number: UInt32) {
         guard let guest = guests.removeValue(forKey: number) else { return }
         logs.removeAll { $0.name == guest.name }
-        logs.append((guest.name, guest.tail))
+        logs.append((guest.machine, guest.name, guest.tail))
         if logs.count > Self.keptLogs { logs.removeFirst() }
         guest.close()
     }
 
-    /// Returns the output of the newest domain with a name, or nil if none is known.
-    func log(ofDomainNamed name: String) -> [UInt8]? {
-        guests.filter { $0.value.name == name }.max { $0.key < $1.key }?.value.tail ?? logs.last { $0.name == name }?.tail
+    /// Returns the output of the newest domain of a machine, or nil if none is known.
+    func log(of machine: VirtualMachineID) -> [UInt8]? {
+        guests.filter { $0.value.machine == machine }.max { $0.key < $1.key }?.value.tail ?? logs.last { $0.machine == machine }?.tail
     }
 
     /// Deletes the logs of domains that have gone.
@@ -86,6 +87,8 @@ final class SimulatedConsoles {
 /// The terminal of a simulated guest. The guest boots, asks for a name and knows a few commands. Use it on the host's event loop only.
 final class SimulatedTerminal {
     let name: String
+    /// Nil for an unmanaged domain.
+    let machine: VirtualMachineID?
     var isRunning = false
     var viewers: [ObjectIdentifier: HostConnection] = [:]
     var displays: [ObjectIdentifier: SimulatedDisplay] = [:]
@@ -101,8 +104,9 @@ final class SimulatedTerminal {
     private static let lineBytes = 1_024
     private static let floodLines = 100_000_000
 
-    init(name: String, eventLoop: any EventLoop) {
+    init(name: String, machine: VirtualMachineID?, eventLoop: any EventLoop) {
         self.name = name
+        self.machine = machine
         self.eventLoop = eventLoop
     }
 

@@ -11,7 +11,7 @@ extension SimulatedHypervisor: ConsolePort {
         switch kind {
         case .text: call = .attachText(domain: domain)
         case .display: call = .attachDisplay(domain: domain)
-        case .log: throw .faulty(cause: "A console log is selected by the domain's name.")
+        case .log: throw .faulty(cause: "A console log cannot be opened as a console.")
         }
         let answered = eventLoop.makePromise(of: String?.self)
         do {
@@ -41,15 +41,15 @@ extension SimulatedHypervisor: ConsolePort {
         }
     }
 
-    package func consoleLog(ofDomainNamed name: String) async throws(ConsoleFailure) -> [UInt8] {
+    package func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8] {
         let reply: HostReply
         do {
-            reply = try await look(.consoleLog(name: name))
+            reply = try await look(.consoleLog(machine: machine.number))
         } catch {
             throw .lost(cause: error.cause)
         }
         guard case .consoleLog(let bytes) = reply else { throw .lost(cause: "The simulated host sent the wrong kind of answer.") }
-        guard let bytes else { throw .notRunning(cause: "The simulated host has no console log for \(name).") }
+        guard let bytes else { throw .notRunning(cause: "The simulated host has no console log for the virtual machine.") }
         return Array(bytes.suffix(ConsoleLimits.logBytes))
     }
 

@@ -9,9 +9,9 @@ package protocol ConsolePort: Sendable {
     ///   - kind: `.text` has one reader at a time; a second call may take bytes away from the first. `.log` gives only the end of the log.
     func console(of domain: UInt32, _ kind: ConsoleKind) async throws(ConsoleFailure) -> any ConsoleStream
 
-    /// Returns the last output of a text console, at most ``ConsoleLimits/logBytes``. It is the console of the newest domain with this
-    /// name, which may already be gone.
-    func consoleLog(ofDomainNamed name: String) async throws(ConsoleFailure) -> [UInt8]
+    /// Returns the last output of a text console, at most ``ConsoleLimits/logBytes``. It is the console of the machine's newest domain,
+    /// which may already be gone. The name does not select the log, because another machine may have had that name.
+    func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8]
 
     /// Deletes the logs of deleted machines, and shortens those that have become too long. A log that cannot be changed stays.
     func tidyConsoleLogs(_ review: ConsoleLogReview) async

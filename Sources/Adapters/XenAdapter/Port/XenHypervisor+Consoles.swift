@@ -25,9 +25,8 @@ extension XenHypervisor: ConsolePort {
         }
     }
 
-    package func consoleLog(ofDomainNamed name: String) async throws(ConsoleFailure) -> [UInt8] {
-        guard VirtualMachineName(name) != nil else { throw .faulty(cause: "No domain of the pool has this name.") }
-        return try ConsoleLogFolder().tail(ofDomainNamed: name)
+    package func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8] {
+        try ConsoleLogFolder().tail(of: machine)
     }
 
     package func tidyConsoleLogs(_ review: ConsoleLogReview) async { ConsoleLogFolder().tidy(review) }

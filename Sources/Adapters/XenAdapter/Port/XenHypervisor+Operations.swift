@@ -105,6 +105,7 @@ extension XenHypervisor {
         }
         try prepareDeviceModel(plan, what)
         try awaitMemory(for: configuration, what, context)
+        ConsoleLogFolder().claim(specification.name, for: specification.ownership)
         let store = try XenStore(library)
         let building = OwnershipRecord.buildingPath(of: specification.uuid)
         try store.write(OwnershipRecord.text(of: specification.ownership), to: building)

@@ -76,7 +76,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
 
     private func openHere(_ request: ConsoleRequest) async throws(ConsoleFailure) -> any ConsoleStream {
         switch request.kind {
-        case .log: return FinishedConsole(try await consoles.consoleLog(ofDomainNamed: request.name.text))
+        case .log: return FinishedConsole(try await consoles.consoleLog(of: request.machine))
         case .display: return try await consoles.console(of: try await domain(of: request), .display)
         case .text: return try await openText(of: try await domain(of: request))
         }
