@@ -125,6 +125,7 @@ struct FailoverClientTests {
         let error = await #expect(throws: ClientError.self) { try await client.send(ClientRequest(.GET, "/v1/pool")) }
 
         #expect(error?.exitCode == 3)
+        #expect(error?.message.contains("certificate") == true && error?.message.contains("systemctl start") == false)
         #expect(server.heard.isEmpty)
         try await close(client, server)
     }

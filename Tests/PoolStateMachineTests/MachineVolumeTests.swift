@@ -150,6 +150,19 @@ struct MachineVolumeTests {
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")
     }
 
+    @Test("a machine with too much memory and too many CPUs gets one command for both")
+    func refusesTwoExcesses() throws {
+        var pool = try StorageScene(servers: 2)
+        let definition = MachineDefinition(
+            name: try #require(VirtualMachineName("giant")), uuid: UniqueIdentifier(high: 9, low: 9), configuration: "name='giant'",
+            requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(9_000), virtualCPUs: 128), preferredServers: [])
+        let machine = try Self.create(definition, in: &pool)
+
+        let message = Self.message(pool.scene.apply(.startMachine(machine.id)))
+
+        #expect(message.contains("`ovm vm set giant --memory 8000M --vcpus "), "\(message)")
+    }
+
     @Test("a machine with volumes runs on exactly the servers that see their repository, also if their folder is not shared")
     func followsRepository() throws {
         var pool = try StorageScene(servers: 3, seenBy: [PoolScene.one, PoolScene.two])

@@ -59,8 +59,8 @@ extension PoolState {
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.
     ///
-    /// - Returns: a sentence, and the option of `ovm vm set` with the greatest size that is free now. If all servers are full, the option
-    ///   has the size of the largest server.
+    /// - Returns: the cause, and the options of `ovm vm set` with the greatest size that is free now. If all servers are full, the options
+    ///   have the size of the largest server.
     func excess(of needs: MachineRequirements) -> (cause: String, option: String)? {
         let sizes = activeServers.filter { $0.roles.contains(.virtualMachine) && $0.death == nil }.compactMap { server in
             server.facts.map {
@@ -68,14 +68,18 @@ extension PoolState {
             }
         }
         guard let memory = sizes.map(\.memory).max(), let virtualCPUs = sizes.map(\.virtualCPUs).max() else { return nil }
-        if needs.memory > memory {
-            let free = sizes.map { $0.memory.count - $0.used.memory.count }.filter { $0 > 0 }.max() ?? memory.count
-            return ("The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory).", "--memory \(free)M")
+        let rooms = sizes.map { (memory: $0.memory.count - $0.used.memory.count, virtualCPUs: $0.virtualCPUs - $0.used.virtualCPUs) }
+            .filter { $0.memory > 0 && $0.virtualCPUs > 0 }
+        let tooManyCPUs = "\(needs.virtualCPUs) virtual CPUs, but the largest server has room for only \(virtualCPUs)."
+        guard needs.memory > memory else {
+            guard needs.virtualCPUs > virtualCPUs else { return nil }
+            return ("The virtual machine needs \(tooManyCPUs)", "--vcpus \(rooms.map(\.virtualCPUs).max() ?? virtualCPUs)")
         }
-        guard needs.virtualCPUs > virtualCPUs else { return nil }
-        let free = sizes.map { $0.virtualCPUs - $0.used.virtualCPUs }.filter { $0 > 0 }.max() ?? virtualCPUs
-        let room = "the largest server has room for only \(virtualCPUs)"
-        return ("The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but \(room).", "--vcpus \(free)")
+        // Both values come from one server, so that the smaller machine fits there.
+        let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
+        let cause = "The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory)."
+        guard needs.virtualCPUs > virtualCPUs else { return (cause, "--memory \(room.memory)M") }
+        return ("\(cause) The virtual machine also needs \(tooManyCPUs)", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")
     }
 
     /// Refuses a new machine that should start by itself, and never could.

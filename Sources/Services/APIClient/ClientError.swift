@@ -1,9 +1,11 @@
 package import APIDocuments
+import OpenSSLTransport
 
 /// An error of a request to the query port.
 package enum ClientError: Error, Hashable, Sendable {
     /// No server answered, or none of them knows a Server Pool Master. Nothing was changed. `cause` has one line for each server.
-    case unreachable(cause: String)
+    /// `cure` is nil if these lines have their own advice.
+    case unreachable(cause: String, cure: String? = ClientError.cureOfNoMaster)
     /// The request was sent, but it is unknown whether it was carried out.
     case outcomeUnknown(cause: String)
     /// The pool refused the request.
@@ -18,14 +20,14 @@ package enum ClientError: Error, Hashable, Sendable {
     case badRequest(cause: String)
 
     private static let noMaster = "No Server Pool Master can be reached."
-    private static let cureOfNoMaster =
+    package static let cureOfNoMaster =
         "If agents are down, start them: `systemctl start ovm-agent`. More than half of the voting servers must be running."
 
     /// One line, with one or more sentences for the cause and one for the remedy.
     package var message: String {
         switch self {
-        case .unreachable(let cause):
-            "\(Self.noMaster) \(cause.split(separator: "\n").joined(separator: " ")) \(Self.cureOfNoMaster)"
+        case .unreachable(let cause, let cure):
+            ([Self.noMaster] + cause.split(separator: "\n").map(String.init) + [cure].compactMap(\.self)).joined(separator: " ")
         case .outcomeUnknown(let cause):
             "The outcome of the request is unknown. \(cause) Check whether the change was made. If not, repeat the command."
         case .problem(let problem):
@@ -41,14 +43,14 @@ package enum ClientError: Error, Hashable, Sendable {
 
     /// The message for places that can show several lines. Each server that was tried has its own line.
     package var lines: [String] {
-        guard case .unreachable(let cause) = self else { return [message] }
-        return [Self.noMaster] + cause.split(separator: "\n").map { "  \($0)" } + [Self.cureOfNoMaster]
+        guard case .unreachable(let cause, let cure) = self else { return [message] }
+        return [Self.noMaster] + cause.split(separator: "\n").map { "  \($0)" } + [cure].compactMap(\.self)
     }
 
-    /// `lines` with the advice for a demonstration. Nil if the pool is none, or if the usual advice is right.
-    package func lines(inDemo folder: String?) -> [String]? {
-        guard case .unreachable = self, let folder else { return nil }
-        return lines.dropLast() + ["This pool is a demo. If it was stopped, start a new one with `ovm pool demo --dir \(folder)`."]
+    /// The same error with other advice in place of the advice to start the agents. All other errors stay as they are.
+    package func withCureOfNoMaster(_ cure: String?) -> ClientError {
+        guard case .unreachable(let cause, .some) = self else { return self }
+        return .unreachable(cause: cause, cure: cure)
     }
 
     /// The exit status of a command: 1 refused, 3 no master reachable, 4 outcome unknown.
@@ -70,10 +72,18 @@ package enum ClientError: Error, Hashable, Sendable {
 enum AttemptFailure: Error, Hashable, Sendable {
     /// No part of the request was sent.
     case notSent(cause: String)
+    /// The server answered, but this program refused its certificate. No part of the request was sent. `cause` ends with advice.
+    case untrusted(cause: String)
     /// The request was sent at least in part, but no complete answer arrived.
     case lost(cause: String)
     /// The answer's body is longer than `limit` bytes.
     case tooLarge(limit: Int)
     /// The caller cancelled the request.
     case cancelled
+
+    /// Classifies the error of a connection that could not be opened.
+    init(opening error: any Error) {
+        let cause = ConnectionFailureText.text(of: error)
+        self = if case TLSError.certificateRefused = error { .untrusted(cause: cause) } else { .notSent(cause: cause) }
+    }
 }

@@ -35,6 +35,16 @@ struct ForeignGroupTests {
         #expect(TwoGroups.secrets.filter { !texts.localizedCaseInsensitiveContains($0) } == [])
     }
 
+    @Test("only a reader who cannot see all templates gets the hint about approval")
+    func hintsAtApproval() async throws {
+        let pool = try await TwoGroups()
+
+        let user = try await pool.scene.send("GET", "/v1/templates/treasure-base", as: "mallory")
+        let administrator = try await pool.scene.send("GET", "/v1/templates/missing")
+
+        #expect(user.text.contains("ovm template approve") && !administrator.text.contains("approve"))
+    }
+
     /// The operations whose path names an object, with the name of a secret one.
     private static let secretPaths: [(prefix: String, name: String)] = [
         ("/v1/vms/{name}", "payroll-db"), ("/v1/rules/{name}", "bonus-apart"), ("/v1/accounts/{name}", "fiona-cfo"),

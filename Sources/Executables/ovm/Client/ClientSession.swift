@@ -32,9 +32,9 @@ enum ClientSession {
                 }
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
                 // The usual advice names a service of systemd, which a demonstration does not have.
-                if let error = error as? ClientError, let lines = error.lines(inDemo: file.demoFolder) {
-                    Console.complain(lines.joined(separator: "\n"))
-                    throw ExitCode(error.exitCode)
+                if let error = error as? ClientError, let folder = file.demoFolder {
+                    throw error.withCureOfNoMaster(
+                        "This pool is a demo. If it was stopped, start a new one with `ovm pool demo --dir \(folder)`.")
                 }
                 throw error
             }

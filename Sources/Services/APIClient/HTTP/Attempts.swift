@@ -9,6 +9,8 @@ struct Attempts {
     private let deadline: ContinuousClock.Instant
     /// The errors of the servers in this round, in order.
     private var causes: [String] = []
+    /// The number of servers in this round whose certificates were refused.
+    private var untrusted = 0
     /// The servers that found no master in this round, in order.
     private(set) var masterless: [NetworkAddress] = []
     /// The reason why an earlier attempt may have been carried out. Only a later answer removes this doubt, not a later refusal.
@@ -66,6 +68,9 @@ struct Attempts {
         switch failure {
         case .notSent(let cause):
             record(cause, at: address)
+        case .untrusted(let cause):
+            record(cause, at: address)
+            untrusted += 1
         case .lost(let cause):
             let told = SentenceText.of("The request to \(address) was interrupted", cause: cause)
             if !isRepeatable { throw .outcomeUnknown(cause: told) }
@@ -90,6 +95,7 @@ struct Attempts {
             throw .cancelled
         }
         causes = []
+        untrusted = 0
         masterless = []
         limit = nil
         self.pause = nil
@@ -98,7 +104,9 @@ struct Attempts {
     private var verdict: ClientError {
         if let doubt, !isReading { return .outcomeUnknown(cause: doubt) }
         if let limit { return .problem(limit) }
-        return .unreachable(cause: causes.isEmpty ? "The list of servers in the pool file is empty." : causes.joined(separator: "\n"))
+        guard !causes.isEmpty else { return .unreachable(cause: "The list of servers in the pool file is empty.") }
+        // A server that shows a certificate has a running agent, so the advice to start agents would not help.
+        return .unreachable(cause: causes.joined(separator: "\n"), cure: untrusted == causes.count ? nil : ClientError.cureOfNoMaster)
     }
 
     /// Adds the line of one server. A line break in the server's own text is escaped.

@@ -18,7 +18,7 @@ enum ConnectionFailureText {
 
     private static func text(of failure: AttemptFailure) -> String {
         switch failure {
-        case .notSent(let cause), .lost(let cause): cause
+        case .notSent(let cause), .untrusted(let cause), .lost(let cause): cause
         case .tooLarge(let limit): "the answer is longer than \(limit) bytes"
         case .cancelled: "the request was cancelled"
         }

@@ -23,7 +23,7 @@ final class HTTPConnection: Sendable {
     /// Connects, and waits for the TLS handshake.
     ///
     /// - Parameter tls: nil for a connection without TLS. A server of the pool always needs it.
-    /// - Throws: `.notSent`, or `.cancelled`.
+    /// - Throws: `.notSent`, `.untrusted` or `.cancelled`.
     static func open(
         _ address: NetworkAddress, tls: TLSContext?, limits: ClientLimits, group: any EventLoopGroup
     ) async throws(AttemptFailure) -> HTTPConnection {
@@ -45,7 +45,7 @@ final class HTTPConnection: Sendable {
             return HTTPConnection(address: address, channel: opening.channel, handler: opening.handler)
         } catch {
             if Task.isCancelled { throw .cancelled }
-            throw .notSent(cause: ConnectionFailureText.text(of: error))
+            throw AttemptFailure(opening: error)
         }
     }
 

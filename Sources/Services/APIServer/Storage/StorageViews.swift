@@ -116,7 +116,9 @@ extension PoolView {
     /// Finds the template that a path or a document names.
     func template(atPath text: String) throws(APIRefusal) -> Template {
         guard let template = TemplateName(text).flatMap({ template(named: $0) }) else {
-            throw .notFound("template", text, among: templates.map(\.name.text), list: "GET /v1/templates")
+            // The hint is the same whether or not a hidden template has this name.
+            let hint = "To use a template of another account, ask a manager to approve it with `ovm template approve`."
+            throw .notFound("template", text, among: templates.map(\.name.text), remedy: isComplete ? nil : hint, list: "GET /v1/templates")
         }
         return template
     }

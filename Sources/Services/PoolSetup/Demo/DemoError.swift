@@ -9,7 +9,5 @@ package struct DemoError: Error, Hashable, Sendable {
     package init(_ message: String) { self.message = message }
 
     /// Omits the advice to start agents with systemd, because a demonstration starts its agents itself.
-    init(_ error: ClientError) {
-        if case .unreachable = error { message = error.lines.dropLast().joined(separator: "\n  ") } else { message = error.message }
-    }
+    init(_ error: ClientError) { message = error.withCureOfNoMaster(nil).lines.joined(separator: "\n  ") }
 }
