@@ -50,7 +50,7 @@ struct AutostartTextTests {
         machine.locked = true
 
         #expect(MachineText.table(of: [machine]).text.contains("Running, locked"))
-        #expect(MachineText.properties(of: machine).text(in: TextStyle()).contains("until `ovm vm unlock db01`"))
+        #expect(MachineText.properties(of: machine).text(in: TextStyle()).contains("until you run `ovm vm unlock db01`"))
     }
 
     @Test("a change of the settings is confirmed with the new values")

@@ -25,9 +25,9 @@ struct DeclarationTextTests {
 
         #expect(
             text == """
-                Server charlie has been silent since 2011-06-30 08:05:09Z. Server charlie is unreachable.
-                After the declaration, these virtual machines can start on other servers: db01, web01.
-                The pool starts the ones that were running.
+                Server charlie has been silent since 2011-06-30 08:05:09Z.
+                If you declare the server dead, these virtual machines can start on other servers: db01, web01.
+                The pool then starts the ones that were running.
                 If server charlie is still on, a virtual machine could run on two servers at once and corrupt its disks.
 
                 """)

@@ -90,7 +90,7 @@ struct KnownServersTests {
 
         let error = await #expect(throws: ClientError.self) { try await client.send(ClientRequest(.GET, "/v1/pool")) }
 
-        #expect(error?.exitCode == 3 && error?.message.contains("does not have the expected key") == true, "\(error?.message ?? "")")
+        #expect(error?.exitCode == 3 && error?.message.contains("key at this address has changed") == true, "\(error?.message ?? "")")
         #expect(server.heard.isEmpty)
         await client.shutdown()
         try await server.stop()

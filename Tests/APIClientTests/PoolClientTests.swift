@@ -88,7 +88,8 @@ struct PoolClientTests {
         try await withClient { _, _ in
             .answer(status: 200, body: #"{"servers":[],"next":"a"}"#)
         } claim: { client, _ in
-            await #expect(throws: ClientError.badAnswer(cause: "The server returned too many pages for the list /v1/servers.")) {
+            let cause = "The list /v1/servers did not end after 1000 requests."
+            await #expect(throws: ClientError.badAnswer(cause: cause, cure: "Report this as a bug in ovm.")) {
                 try await client.servers()
             }
         }

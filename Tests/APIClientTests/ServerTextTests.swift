@@ -41,7 +41,7 @@ struct ServerTextTests {
         let slow = ServerText.properties(of: Self.server(slowWrite: 600)).text(in: TextStyle())
         let fast = ServerText.properties(of: Self.server(slowWrite: nil)).text(in: TextStyle())
 
-        #expect(slow.contains("faster disk. A write takes 600 ms"))
+        #expect(slow.contains("A disk write takes 600 ms"))
         #expect(!fast.contains("to do"))
     }
 }

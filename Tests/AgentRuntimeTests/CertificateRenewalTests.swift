@@ -83,7 +83,7 @@ struct CertificateRenewalTests {
         #expect(warnings.count == 3)
         for line in warnings {
             #expect(line.hasPrefix("warning: The certificate of this server, valid until \(before.notAfter), could not be renewed. "))
-            #expect(line.contains("server.pem") && line.contains("Fix the cause, then try again."))
+            #expect(line.contains("server.pem") && line.contains("The agent tries again every hour."))
         }
         #expect(scene.credential.certificate != before)
         #expect(scene.log.lines.count == 4)

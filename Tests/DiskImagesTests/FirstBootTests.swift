@@ -89,7 +89,7 @@ struct FirstBootTests {
             (FirstBoot(hostName: "a", address: "10.0.0.7"), "The guest's address 10.0.0.7 is invalid."),
             (FirstBoot(hostName: "a", address: "10.0.0.7/33"), "The guest's address 10.0.0.7/33 is invalid."),
             (FirstBoot(hostName: "a", address: "10.0.0.7/24", gateway: "fe80::1"), "The gateway fe80::1 does not have"),
-            (FirstBoot(hostName: "a", nameServers: ["10.0.0"]), "The DNS server 10.0.0 is not a valid IP address."),
+            (FirstBoot(hostName: "a", nameServers: ["10.0.0"]), "The DNS server address 10.0.0 is invalid."),
         ])
     func checksAddresses(settings: FirstBoot, message: String) {
         let error = #expect(throws: VolumeError.self) { _ = try FirstBootDocuments(settings, instance: "") }

@@ -103,7 +103,7 @@ struct JoinRefusalTests {
 
         #expect(outcome.status != 0 && outcome.saysCauseAndCure, "\(outcome.errors)")
         #expect(
-            outcome.errors.contains("did not present the certificate") && outcome.errors.contains("Create a new token"), "\(outcome.errors)"
+            outcome.errors.contains("did not present the certificate") && outcome.errors.contains("pool token create"), "\(outcome.errors)"
         )
         #expect(!served.isThere("bravo"))
         #expect(try !scene.run("server", "ls", "-o", "json", "--pool", pool).output.contains("bravo"))

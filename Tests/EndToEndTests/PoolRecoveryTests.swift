@@ -37,7 +37,7 @@ struct PoolRecoveryTests {
         }
         #expect(try ovm("vm ls -o name").output == machines)
         #expect(try ovm("event ls --kind pool-recovered").output.contains("no longer in the pool: bravo, charlie"))
-        #expect(former.status == 1 && former.errors.contains("The pool was recovered without this server"), "\(former)")
+        #expect(former.status == 1 && former.errors.contains("is locked out of the pool, because"), "\(former)")
         for name in ["bravo", "charlie"] {
             #expect(try ovm("server show \(name)").output.contains("unreachable"))
             let removed = [try ovm("server declare-dead \(name) --yes \(name)"), try ovm("server remove \(name)")]

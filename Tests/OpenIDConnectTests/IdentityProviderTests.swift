@@ -132,10 +132,12 @@ struct IdentityProviderTests {
         var old = StandInProvider.Behaviour()
         old.claims = ["exp": "\(StandInProvider.now - 3_600)"]
 
-        for (behaviour, refusal) in [
-            (forged, TokenRefusal.wrongSignature), (unsigned, .algorithmRefused), (foreign, .otherAudience), (old, .expired),
-        ] {
+        for (behaviour, refusal) in [(forged, TokenRefusal.wrongSignature), (old, .expired)] {
             #expect(try await failure(behaviour) == .refused(cause: refusal.cause))
+        }
+        for (behaviour, refusal) in [(unsigned, TokenRefusal.algorithmRefused), (foreign, .otherAudience)] {
+            let cure = try #require(refusal.cure)
+            #expect(try await failure(behaviour) == .mismatched(cause: refusal.cause, cure: cure))
         }
     }
 
@@ -188,7 +190,7 @@ struct IdentityProviderTests {
             Issue.record("the description was accepted")
             return
         }
-        #expect(cause.contains("`issuer` does not match sso.json"))
+        #expect(cause.contains("differs from `issuer`"))
     }
 
     @Test("a device login waits for the person, then gives the identity")

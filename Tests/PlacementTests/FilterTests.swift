@@ -153,9 +153,30 @@ struct FilterTests {
             PlacementQuestion(
                 requirements: PlacementScene.machine(), preferredServers: [], candidates: [lost, bare], overcommitRatio: 4, image: image))
 
-        #expect(absent.cure(for: web)?.hasPrefix("Try again when one of these servers is back.") == true)
-        #expect(full.cure(for: web) == nil)
-        #expect(unmounted.cure(for: web)?.hasPrefix("Mount /OVS on a running server") == true)
+        #expect(absent.cure(for: web).hasPrefix("Try again when server alpha is back."))
+        #expect(full.cure(for: web).hasPrefix("Stop other virtual machines on server beta, or give web less memory"))
+        #expect(full.cure(for: web, isResizable: false) == "Stop other virtual machines on server beta.")
+        #expect(unmounted.cure(for: web).hasPrefix("Mount /OVS on a running server"))
+    }
+
+    @Test("the advice removes the obstacle that the refusal names")
+    func advisesForEachReason() throws {
+        let web = try #require(VirtualMachineName("web"))
+        let names = try ["alpha", "beta"].map { try #require(ServerName($0)) }
+        func cure(_ refusals: PlacementRefusal...) -> String {
+            let verdicts = refusals.enumerated().map {
+                PlacementVerdict(server: ServerID(UInt64($0.offset + 1)), name: names[$0.offset], finding: .refused($0.element))
+            }
+            return PlacementDecision(chosen: nil, verdicts: verdicts).cure(for: web)
+        }
+
+        #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
+        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Mount that storage on server alpha"))
+        #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
+        #expect(cure(.notPreferred, .lost).hasSuffix("Or allow all servers: `ovm vm set web --preferred \"\"`."))
+        #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
+        #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).contains("ovm storage add /srv"))
+        #expect(cure(.runsThere).contains("needs another server"))
     }
 
     @Test("a guest resumes only on CPUs with all features of its former CPUs; unknown features do not matter")

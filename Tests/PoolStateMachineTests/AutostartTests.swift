@@ -234,7 +234,7 @@ struct AutostartTests {
         #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")
         #expect(order == "The virtual machine starts after the machines with start order 1.")
-        #expect(servers == "The start is delayed briefly while the pool waits for server gamma.")
+        #expect(servers == "The start is delayed briefly while the pool waits for server gamma to return.")
         #expect(started == "none")
     }
 

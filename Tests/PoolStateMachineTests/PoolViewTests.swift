@@ -84,7 +84,8 @@ struct PoolViewTests {
         let root = try #require(view(pool, of: PoolScene.root).server(PoolScene.one))
 
         #expect(sara.strays.map(\.machine) == [pool.till] && root.strays.count == 2)
-        #expect(sara.obstacle == "Server alpha waits for an administrator." && root.obstacle?.contains("probe") == true)
+        #expect(sara.obstacle == "Server alpha is blocked. Ask an administrator for the reason.")
+        #expect(root.obstacle?.contains("probe") == true)
     }
 
     @Test("an event belongs to the readers that the machine had then")

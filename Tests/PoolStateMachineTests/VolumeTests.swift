@@ -67,8 +67,8 @@ struct VolumeTests {
         pool.scene.report(first, .failed(cause: "It failed. Try again."))
 
         expectRefused(second, .storageFull)
-        #expect(
-            Self.message(second).contains("has only 500 MiB available. Another 2000 MiB is reserved for unfinished tasks."))
+        let shortage = "has only 500 MiB available. Unfinished tasks have reserved the rest of its free space (2000 MiB)."
+        #expect(Self.message(second).contains(shortage))
         _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("second"))))
         #expect(pool.scene.state.inconsistency == nil)
     }

@@ -51,7 +51,7 @@ struct PrivacyTests {
     func refusesMissing() throws {
         let folder = try TemporaryFolder()
 
-        let reason = "The file does not exist."
+        let reason = "The file does not exist. Remove this server from the pool, then join it again with an empty data directory."
         #expect(refusal { try folder.open() } == .cannotOpen(path: folder.database, reason: reason))
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path) == [])
     }

@@ -130,7 +130,7 @@ struct MachineTests {
 
             let error = refusal { () throws(EnvironmentError) in _ = try BootIdentifier.read(path: file) }
 
-            #expect(error == .refused(operation: "read the boot identifier from", path: file, reason: "it does not contain a UUID"))
+            #expect(error == .refused(operation: "read the boot identifier from", path: file, reason: "no UUID was found"))
         }
     }
 

@@ -79,11 +79,7 @@ struct RunCounterTests {
 
             try "x".write(toFile: "\(directory.runsFolder)/runs", atomically: false, encoding: .utf8)
 
-            #expect(
-                Self.refusal(of: directory)
-                    == .refused(
-                        operation: "read the counter in", path: "\(directory.runsFolder)/runs",
-                        reason: "the file does not contain a valid number"))
+            #expect(Self.refusal(of: directory)?.message.hasPrefix("The file \(directory.runsFolder)/runs is damaged") == true)
         }
     }
 }

@@ -66,7 +66,7 @@ struct DeviceTests {
         let bridge = DeviceOperation(.attachInterface, device: "00:16:3e:00:00:02", element: "mac=00:16:3e:00:00:02,bridge=xenbr99")
         let drive = DeviceOperation(.ejectMedium, device: "hdd", element: "vdev=hdd, devtype=cdrom, target=")
         #expect(cause(Self.disk("xvdb", "/elsewhere/a")).contains("/elsewhere/a is outside the folders"))
-        #expect(cause(Self.disk("xvda", "/OVS/other.img")).contains("another device xvda"))
+        #expect(cause(Self.disk("xvda", "/OVS/other.img")).contains("a device named xvda"))
         #expect(cause(bridge).contains("xenbr99 does not exist"))
         #expect(cause(drive).contains("no drive hdd"))
         #expect(scene.perform(.pause(domain: domain)) == .done)

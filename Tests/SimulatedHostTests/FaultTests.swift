@@ -103,11 +103,11 @@ struct FaultTests {
         var scene = Scene()
         func refusal(_ fault: SimulatedFault) -> String? { scene.model.control(.inject(.create, fault), now: scene.now) }
 
-        #expect(refusal(.takes(.seconds(Int64.max))) == "The duration is below zero or longer than a day.")
-        #expect(refusal(.answersLate(by: .seconds(-1))) == "The duration is below zero or longer than a day.")
-        #expect(refusal(.fails(cause: "")) == "The cause is empty or longer than 1024 bytes.")
+        #expect(refusal(.takes(.seconds(Int64.max))) == "The duration of the injected fault is below zero or longer than a day.")
+        #expect(refusal(.answersLate(by: .seconds(-1))) == "The duration of the injected fault is below zero or longer than a day.")
+        #expect(refusal(.fails(cause: "")) == "The error text of the injected fault is empty or longer than 1024 bytes.")
         for _ in 0..<SimulatedHostLimits.waitingFaults { #expect(refusal(.hangs) == nil) }
-        #expect(refusal(.hangs) == "Too many faults are waiting, or too many names ignore a shutdown.")
+        #expect(refusal(.hangs) == "The simulated host already has 1024 injected faults, which is its limit.")
         #expect(scene.model.control(.release, now: scene.now) == nil)
 
         #expect(refusal(.hangs) == nil)

@@ -101,7 +101,7 @@ struct FolderTests {
 
             let cause = "The system reported: No such file or directory."
             #expect(result == .failed(cause: "The simulated host could not be reached, so nothing was done. \(cause)"))
-            #expect(await messageOfListing(client).hasPrefix("The simulated host could not be reached. \(cause) Check that the"))
+            #expect(await messageOfListing(client).hasPrefix("The simulated host could not be reached. \(cause) Check that `ovm"))
         }
     }
 

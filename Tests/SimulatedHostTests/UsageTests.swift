@@ -110,7 +110,7 @@ struct UsageTests {
 
             let error = await #expect(throws: HypervisorError.self) { try await client.usage() }
 
-            #expect(error == .unreachable(reason: "The simulated host did not answer in time."))
+            #expect(error?.cause == "The simulated host did not answer in time.")
             #expect(ContinuousClock.now - start < .seconds(10))
             client.close()
             withExtendedLifetime(listener) {}

@@ -97,7 +97,7 @@ struct DeviceTests {
             ("/a,raw,xvda,x", "The access mode \"x\""), ("/a,raw,xvda,w,more", "The disk has an extra parameter, \"more\""),
             ("vmdk:/a,xvda,w", "The disk prefix \"vmdk\""), ("/a,,hda:tape", "The device type \"tape\""),
             ("/a,,x y", "The virtual device \"x y\""),
-            ("/a,,xvda,backendtype=blk", "The backend type \"blk\""),
+            ("/a,,xvda,backendtype=blk", "The disk parameter `backendtype` cannot be \"blk\""),
             ("/a,,xvda,specification=x", "The disk parameter `specification` cannot be \"x\""),
             ("/a,,xvda,target=/b", "The disk has a second target, \"/b\""),
             ("/a,raw,xvda,format=vhd", "The disk has a second format, \"vhd\""),

@@ -68,7 +68,7 @@ struct GrammarTests {
             ("os.system('x')", "1:1: A vm.cfg cannot contain code, such as the call os.system(...)."),
             ("a = 512 * 2", "1:9: A vm.cfg cannot contain code, such as the operator \"*\""),
             ("a = 'x' % 3", "1:9: A vm.cfg cannot contain code, such as the operator \"%\""),
-            ("a = 1 if b else 2", "1:7: A vm.cfg cannot contain code, such as the operator \"if\""),
+            ("a = 1 if b else 2", "1:7: A vm.cfg cannot contain code, such as the Python keyword `if`"),
             ("a = 'x'.upper()", "1:8: A vm.cfg cannot contain code, such as the operator \".\""),
             ("a = web01", "1:5: The word web01 is not in quotes."),
             ("a = [ 1, foo(2) ]", "1:10: A vm.cfg cannot contain code, such as the call foo(...)."),

@@ -8,8 +8,8 @@ struct LossTests {
         arguments: [
             ("builder = 'hvm'; type = 'pv'", 11, "The key `builder` is ignored, because it contradicts type = \"pv\"."),
             ("uuid = None", 1, "The key `uuid` is ignored, because its value is None."),
-            ("wibble = [ None ]", 10, "The value None in `wibble` is read as an empty string."),
-            ("wibble = { 'a': None }", 10, "The value None in `wibble` is read as an empty string."),
+            ("wibble = [ None ]", 10, "The key `wibble` contains `None`, which ovm reads as an empty string."),
+            ("wibble = { 'a': None }", 10, "The key `wibble` contains `None`, which ovm reads as an empty string."),
             ("disk = ''", 8, "The key `disk` should be a list. The empty string is read as an empty list."),
             ("disk = [ '/a,,xvda,discard,no-discard' ]", 10, "The disk parameter `discard` is set twice. The last value is used."),
             ("disk = [ '/a,,xvda,trusted,untrusted' ]", 10, "The disk parameter `trusted` is set twice. The last value is used."),
@@ -34,7 +34,7 @@ struct LossTests {
         let forPool = try configuration.converted(for: .pool)
 
         let repeated = "The key `OVM_os_type` is set again. This value replaces the one in line 2."
-        let lost = "xl cannot read the key `OVM_os_type`, so it is written as a comment."
+        let lost = "xl cannot read the key `OVM_os_type`, so the converted file has the key only as a comment."
         #expect(forPool.warnings == [ConfigurationWarning(line: 3, column: 3, message: repeated)])
         #expect(forXL.warnings == [ConfigurationWarning(line: 2, column: 1, message: lost)] + forPool.warnings)
         #expect(forXL.text.contains("\n# OVM_os_type = \"y\"\n") && forPool.text.contains("\nOVM_os_type = \"y\"\n"))
@@ -51,7 +51,10 @@ struct LossTests {
         #expect(forXL.warnings.map { [$0.line, $0.column] } == [[3, 11], [3, 26]])
         #expect(
             forXL.warnings.first?.message
-                == "The disk xvdb is shared. xl does not support the access mode w!, so the converted file uses rw.")
+                == """
+                The disk xvdb has the access mode w! (shared), which xl does not support. The converted file uses rw, which does not \
+                mark the disk as shared.
+                """)
         #expect(!forXL.text.contains("!"))
     }
 

@@ -152,7 +152,7 @@ struct OracleRepositoryTests {
                 [
                     "running_pool/20_a/vm.cfg": "name = 'a'; uuid = '0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01'",
                     "running_pool/21_a/vm.cfg": "name = 'a'; uuid = '0C36BD529F2E4CF2B9A82A4C8D2F7A01'",
-                ], "running_pool/21_a/vm.cfg", "running_pool/21_a/vm.cfg has the same UUID as running_pool/20_a."
+                ], "running_pool/21_a/vm.cfg", "running_pool/21_a/vm.cfg has the same UUID as running_pool/20_a/vm.cfg."
             ),
             (["iso_pool/linux/readme.txt": 9], [:], "iso_pool/linux/readme.txt", "iso_pool/linux/readme.txt is ignored"),
         ] as [([String: Int64], [String: String], String, String)])

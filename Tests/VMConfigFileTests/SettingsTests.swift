@@ -22,8 +22,8 @@ struct SettingsTests {
             ("builder = 'x'", "2:11:"),
             ("on_crash = 'explode'", "2:12: The key `on_crash` cannot be \"explode\". Write one of these: destroy"),
             ("OVM_high_availability = 'maybe'", "2:25:"),
-            ("disk = 5", "2:8: The key `disk` cannot contain a number."),
-            ("disk = [ ['a'] ]", "2:10: The key `disk` cannot contain a list."),
+            ("disk = 5", "2:8: The value of `disk` must be a list, not a number."),
+            ("disk = [ ['a'] ]", "2:10: Each entry of `disk` must be a string, not a list."),
             ("kernel = [1]", "2:10:"), ("vif = [ 1 ]", "2:9:"),
         ])
     func refused(_ line: String, _ expected: String) {
@@ -99,7 +99,7 @@ struct SettingsTests {
         arguments: [
             ("wibble = 1", 2, 1, "The key `wibble` is unknown. Check the spelling."),
             ("dhcp = 'on'", 2, 1, "The key `dhcp` is only for xm, so xl ignores it."),
-            ("pae = 7", 2, 7, "The key `pae` should be a number from 0 to 1, not 7. Correct the value."),
+            ("pae = 7", 2, 7, "The key `pae` should be 0 or 1, not 7. Correct the value."),
             ("cpu_weight = 'x'", 2, 14, "The key `cpu_weight` should be a number from 1 to 65535, not \"x\". Correct the value."),
             ("vcpus = 010", 2, 9, "The number \"010\" has a leading zero, so it is octal and means 8."),
             ("vcpus = '010'", 2, 9, "The value of `vcpus` has a leading zero, so it is octal and means 8."),
@@ -111,17 +111,17 @@ struct SettingsTests {
             ),
             ("vif = 'bridge=b'", 2, 7, "The key `vif` should be a list. Its value is read as a list with one element."),
             ("root = 'r'; cmdline = 'c'", 2, 8, "The key `root` is ignored, because `cmdline` replaces it."),
-            ("type = 'hvm'; vcpus = 129", 2, 23, "A domain of type hvm can have up to 128 virtual CPUs, not 129."),
+            ("type = 'hvm'; vcpus = 129", 2, 23, "A domain of type hvm can have up to 128 virtual CPUs, not 129. Reduce the number."),
             (
                 "on_reboot = 'rename-restart'", 2, 13,
                 """
-                The pool does not support on_reboot = \"rename-restart\". Instead, the pool restarts the machine without keeping the old \
-                domain.
+                The pool does not support on_reboot = \"rename-restart\". For this event, the pool restarts the machine without keeping \
+                the old domain.
                 """
             ),
             (
                 "on_crash = 'soft-reset'", 2, 12,
-                "The pool does not support on_crash = \"soft-reset\". Instead, the pool restarts the machine."
+                "The pool does not support on_crash = \"soft-reset\". For this event, the pool restarts the machine."
             ),
             (
                 "on_watchdog = 'restart'", 2, 15,

@@ -54,6 +54,11 @@ package struct CertificateAuthority: Sendable {
         return try issue(.server(pool: pool, id: id), for: request, names: names, at: time, validity: validity)
     }
 
+    /// Throws the error that ``issueServerCertificate(id:for:names:at:validity:)`` would throw for these names.
+    package static func check(names: [String]) throws(CertificateError) {
+        try SubjectAlternativeNames.withStack(identity: nil, names: names) { _ throws(CertificateError) in }
+    }
+
     /// Issues an operator's certificate. The operator can only open connections with it.
     ///
     /// - Throws: ``CertificateError/nameRefused(name:)`` if ``CertificateIdentity/isName(_:)`` is false.

@@ -35,7 +35,10 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):
-            "The name \(name.debugDescription) is neither a DNS name nor an IP address. Check the host name in your option `--query`."
+            """
+            The name \(name.debugDescription) is neither an IP address nor a valid DNS name (letters, digits, hyphens and dots). \
+            Give another host name with `--query`.
+            """
         case .keyFileUnsafe(let path, let reason):
             """
             The private key \(path) \(reason). \
@@ -46,6 +49,12 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .libraryFailed(let operation, let queue):
             "OpenSSL failed while \(operation)\(queue.clause). Check the free memory and the installation of libssl 3."
         }
+    }
+
+    /// The message for a write that the agent retries by itself. A failure of the file system then needs no advice to try again.
+    package var messageOfRetriedWrite: String {
+        guard case .fileFailed(let path, let operation, let errno) = self else { return message }
+        return "The agent cannot write to \(path) (\(operation): \(SystemErrorText.text(of: errno)))."
     }
 
     package var description: String { message }

@@ -31,7 +31,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         if case .notVerified(wanted, _, _) = self { true } else { false }
     }
 
-    /// One sentence for the cause and one for what to do.
+    /// The cause, then the advice if there is any.
     package var message: String {
         switch self {
         case .notPresented:
@@ -53,24 +53,23 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             "The presented certificate belongs to \(identity), which is not a server. Use the certificate of a server of this pool."
         case .otherKey:
             """
-            The server does not have the expected key. \
-            The server may have left or rejoined the pool. It is also possible that somebody is intercepting the connection. \
-            Use another server's address.
+            The TLS key at this address has changed. That is normal if the server has left or rejoined the pool. \
+            In that case, use another server's address. Otherwise somebody may be intercepting the connection.
             """
         case .unknownServer(let identity):
             """
-            The server with ID \(identity.serverID?.description ?? identity.uri) is not a current member of the pool, or its key has \
-            changed. If `ovm server ls -o wide` still shows this ID, remove the server with `ovm server remove`. \
-            To use the server again, join it with an empty data directory.
+            The remote server has ID \(identity.serverID?.description ?? identity.uri), but no member of the pool has this ID with the \
+            same TLS key. To use the remote server, join it again with an empty data directory. \
+            If `ovm server ls -o wide` still lists the ID, first remove that old entry with `ovm server remove`.
             """
         case .authorityNotPresented:
             """
             The server did not present the certificate authority that is named in the join token. \
-            Either the pool has replaced its authority since the token was created, or somebody is intercepting the connection. \
-            Create a new token on a server of the pool: `ovm pool token create`.
+            If the pool has replaced its certificate authority, run `ovm pool token create` on a server of the pool for a new token. \
+            Otherwise somebody may be intercepting the connection.
             """
         case .untrustedWebsite(let reason):
-            "The web server's certificate is not trusted (\(reason)). Check the host name, the expiry date and the trusted authorities."
+            "The remote server's TLS certificate is not trusted (\(reason))."
         }
     }
 

@@ -30,7 +30,7 @@ package final class TLSContext: @unchecked Sendable {
 
     /// Makes a context.
     ///
-    /// - Throws: ``TLSError/libraryFailed(operation:queue:)``.
+    /// - Throws: ``TLSError/libraryFailed(operation:queue:)`` or ``TLSError/authoritiesUnreadable(path:queue:)``.
     package init(_ configuration: TLSConfiguration) throws(TLSError) {
         ERR_clear_error()
         guard let handle = SSL_CTX_new(TLS_method()) else {
@@ -103,7 +103,8 @@ package final class TLSContext: @unchecked Sendable {
     private func trustWebsite(_ host: String, _ authorities: String?) throws(TLSError) {
         SSL_CTX_set_verify_depth(handle, Self.websiteChainDepth)
         let isLoaded = authorities.map { SSL_CTX_load_verify_file(handle, $0) } ?? SSL_CTX_set_default_verify_paths(handle)
-        try check(isLoaded == 1, "reading the trusted authorities")
+        if isLoaded != 1, let authorities { throw .authoritiesUnreadable(path: authorities, queue: OpenSSLFailure.takeQueue()) }
+        try check(isLoaded == 1, "reading the system's CA certificates")
         let parameters = SSL_CTX_get0_param(handle)
         X509_VERIFY_PARAM_set_hostflags(parameters, UInt32(X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS))
         // A certificate has IP addresses and names in different fields. The first function accepts only addresses.

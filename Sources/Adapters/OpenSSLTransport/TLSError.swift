@@ -20,6 +20,8 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooMuchBuffered(limit: Int)
     /// The configuration cannot be used.
     case configurationRefused(CertificateError)
+    /// The PEM file with the authorities for a web server cannot be loaded.
+    case authoritiesUnreadable(path: String, queue: [OpenSSLFailure])
     /// OpenSSL failed during `operation`. Only a lack of memory or a broken installation can cause this.
     case libraryFailed(operation: String, queue: [OpenSSLFailure])
 
@@ -49,6 +51,8 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
             "The TLS connection was closed, because more than \(limit) bytes were waiting to be read. Check the load of both servers."
         case .configurationRefused(let error):
             error.message
+        case .authoritiesUnreadable(let path, let queue):
+            "The trusted CA certificates cannot be read from \(path)\(queue.clause). Check that this path is a readable PEM file."
         case .libraryFailed(let operation, let queue):
             "OpenSSL failed while \(operation)\(queue.clause). Check the free memory and the installation of libssl 3."
         }

@@ -17,7 +17,7 @@ struct StorageFiles {
     func requirePrivacy() throws(StorageError) {
         try requireFolderPrivacy()
         guard try requirePrivacy(of: path, expected: S_IFREG, cure: "chmod 600") else {
-            throw failure("The file does not exist.")
+            throw failure("The file does not exist. Remove this server from the pool, then join it again with an empty data directory.")
         }
         for companion in companions { _ = try requirePrivacy(of: companion, expected: S_IFREG, cure: "chmod 600") }
     }

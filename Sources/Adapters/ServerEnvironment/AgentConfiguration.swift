@@ -108,7 +108,9 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
         do {
             bytes = try encoder.encode(self)
         } catch {
-            throw .badConfiguration(path: directory.configurationFile, reason: "its settings cannot be written as JSON")
+            throw .failed(
+                cause: "ovm cannot create the content of \(directory.configurationFile) (\(error)).",
+                advice: "Report this as a bug in ovm.")
         }
         try directory.write(Array(bytes) + [UInt8(ascii: "\n")], to: directory.configurationFile)
     }

@@ -135,7 +135,8 @@ package struct DataDirectory: Hashable, Sendable {
         guard Int(status.st_size) <= limit else { throw .refused(operation: "read", path: file, reason: "it has more than \(limit) bytes") }
         var bytes = [UInt8](repeating: 0, count: Int(status.st_size))
         let count = bytes.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-        guard count == bytes.count else { throw .refused(operation: "read", path: file, reason: "it changed during the read") }
+        guard count >= 0 else { throw .refused(operation: "read", path: file, reason: String(cString: strerror(errno))) }
+        guard count == bytes.count else { throw .failed(cause: "\(file) changed while ovm was reading it.", advice: "Try again.") }
         return bytes
     }
 }

@@ -6,6 +6,8 @@ package enum EnvironmentError: Error, Hashable, Sendable {
     case notOwned(path: String)
     /// The system refused `operation` on `path`.
     case refused(operation: String, path: String, reason: String)
+    /// A failure that has its own advice. Both parts are whole sentences.
+    case failed(cause: String, advice: String)
     /// Another agent runs on this data directory.
     case inUse(path: String)
     /// The directory does not belong to a pool yet.
@@ -32,6 +34,8 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             "\(path) belongs to another user. Run ovm as that user, or change the owner with `chown`."
         case .refused:
             "\(withoutGeneralAdvice) Fix the cause, then try again."
+        case .failed(let cause, let advice):
+            "\(cause) \(advice)"
         case .inUse(let path):
             "An agent already uses the data directory \(path). Stop that agent first, or choose another data directory."
         case .notFounded(let path):
@@ -39,18 +43,17 @@ package enum EnvironmentError: Error, Hashable, Sendable {
         case .alreadyFounded(let path):
             """
             The data directory \(path) already belongs to a pool and will not be overwritten. To start its agent, run \
-            `systemctl enable --now ovm-agent`. For another pool, choose another data directory. If the pool no longer exists, you can \
-            delete this directory instead.
+            `systemctl enable --now ovm-agent`. If that pool no longer exists, you can delete the directory. \
+            For a different pool, choose another data directory.
             """
         case .badConfiguration(let path, let reason):
             "\(path) cannot be used, because \(reason). Correct the file, or restore it from a backup."
         case .outdated(let path, let runs, let server):
             """
-            The data directory \(path) is an old copy. The directory lacks changes that this server had already stored for the pool. \
+            The data directory \(path) is an old copy, so this server (\(server)) has lost recent changes to the pool. \
             If the pool has other servers, run `ovm server remove \(server)` on one of them. \
-            Then, on this server, rename \(path) and run `ovm pool join`. \
-            If the pool has no other server, you can use the old copy and lose those changes. \
-            To do so, run `rm -r \(runs)`, which resets the check for old copies. Then start the agent.
+            Then, on \(server), rename \(path) and run `ovm pool join`. \
+            If \(server) is the only server, you can accept the loss: delete the separate folder \(runs) and start the agent.
             """
         case .noFreePort:
             "No free port was found on 127.0.0.1. Stop some programs, then try again."

@@ -70,7 +70,9 @@ package struct RunCounter: Hashable, Sendable {
         guard FileManager.default.fileExists(atPath: file) else { return 0 }
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
-            throw .refused(operation: "read the counter in", path: file, reason: "the file does not contain a valid number")
+            throw .failed(
+                cause: "The file \(file) is damaged, so ovm cannot check whether \(directory.path) is an old copy.",
+                advice: "If you are sure that the directory was not restored from a backup, run `rm -f \(innerFile) \(outerFile)`.")
         }
         return number
     }

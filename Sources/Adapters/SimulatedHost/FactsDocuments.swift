@@ -132,7 +132,9 @@ extension FactsDocument {
 extension FactsDocument {
     /// Returns the facts that a host reports about itself.
     func serverFacts() throws(DocumentFault) -> ServerFacts {
-        guard let hypervisor, hypervisor.utf8.count <= SimulatedHostLimits.nameBytes else { throw DocumentFault("it names no hypervisor") }
+        guard let hypervisor, hypervisor.utf8.count <= SimulatedHostLimits.nameBytes else {
+            throw DocumentFault("the field `hypervisor` is missing or too long")
+        }
         let capacity = try capacity()
         return ServerFacts(
             totalMemory: capacity.memory, reservedMemory: capacity.reserve, processors: capacity.processors, cards: capacity.cards,

@@ -7,6 +7,8 @@ import PoolModel
 enum LinkFailure: Error, Hashable, Sendable {
     /// There was no connection, so the host did not receive the request.
     case notSent(reason: String)
+    /// This side did not try to send the request. `reason` has the words after "because".
+    case withheld(reason: String)
     /// The connection broke after the request may have been sent.
     case lost
     /// The host did not answer in time. The request may have been sent.
@@ -47,9 +49,9 @@ final class HypervisorLink {
 
     /// Sends a request as soon as there is a connection. If the caller fails the promise earlier, the request is dropped.
     func ask(_ call: HostCall, _ promise: EventLoopPromise<HostReply>) {
-        if case .closed = state { return promise.fail(LinkFailure.notSent(reason: "This program has closed its connection.")) }
+        if case .closed = state { return promise.fail(LinkFailure.withheld(reason: "the agent has closed the connection")) }
         guard pending.count < SimulatedHostLimits.outstandingRequests - 1 else {
-            return promise.fail(LinkFailure.notSent(reason: "\(pending.count) requests already wait for an answer."))
+            return promise.fail(LinkFailure.withheld(reason: "\(pending.count) earlier requests are still unanswered"))
         }
         let id = nextRequest
         nextRequest += 1
@@ -155,7 +157,7 @@ final class HypervisorLink {
     private func send(_ request: HostRequest, on channel: any Channel) {
         let bytes = HostLine.encode(request)
         guard bytes.count <= SimulatedHostLimits.lineBytes else {
-            pending[request.id]?.fail(LinkFailure.notSent(reason: "The request of \(bytes.count) bytes is too large for the host."))
+            pending[request.id]?.fail(LinkFailure.withheld(reason: "the request is too large (\(bytes.count) bytes)"))
             return
         }
         channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil)

@@ -48,7 +48,7 @@ package struct SimulatedHostFolder: Hashable, Sendable {
         let descriptor = OwnedDescriptor(Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0))
         guard descriptor.number >= 0 else { throw .system(operation: "make", path: draft, code: errno) }
         // On Linux, the file gets the mode of the descriptor. So other users can never connect, not even for a moment.
-        guard fchmod(descriptor.number, 0o600) == 0 else { throw .system(operation: "protect", path: draft, code: errno) }
+        guard fchmod(descriptor.number, 0o600) == 0 else { throw .system(operation: "set the permissions of", path: draft, code: errno) }
         try bind(descriptor.number, to: draft)
         guard Glibc.listen(descriptor.number, 16) == 0 else { throw .system(operation: "listen on", path: draft, code: errno) }
         guard rename(draft, socket) == 0 else { throw .system(operation: "rename", path: draft, code: errno) }

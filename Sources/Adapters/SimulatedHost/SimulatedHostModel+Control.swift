@@ -75,7 +75,7 @@ extension SimulatedHostModel {
             namesIgnoringShutdown.remove(name)
             return
         }
-        guard namesIgnoringShutdown.count < SimulatedHostLimits.ignoringNames else { throw .tooManyFaults }
+        guard namesIgnoringShutdown.count < SimulatedHostLimits.ignoringNames else { throw .tooManyIgnoringGuests }
         namesIgnoringShutdown.insert(name)
     }
 

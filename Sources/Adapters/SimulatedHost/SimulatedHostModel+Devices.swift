@@ -45,7 +45,7 @@ extension SimulatedHostModel {
             path = isInterface ? nil : try DeviceElement.disk(operation.element).hostPath
             bridge = isInterface ? try DeviceElement.interface(operation.element).bridge : nil
         } catch {
-            throw .badDevice
+            throw .badDevice(operation.device)
         }
         if let path, !hasStorage(of: path) { throw .noSuchDisk(path) }
         if let bridge, !capacity.bridges.contains(where: { $0.name == bridge }) { throw .noSuchBridge(bridge) }

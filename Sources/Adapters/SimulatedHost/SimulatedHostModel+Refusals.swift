@@ -21,6 +21,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
     case aboveMaximum(UInt32)
     case badName
     case tooManyFaults
+    case tooManyIgnoringGuests
     case badDuration
     case badCause
     case notEnded(UInt32)
@@ -30,7 +31,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
     case anotherDomainCame
     case deviceTaken(String, UInt32)
     case noSuchDrive(String, UInt32)
-    case badDevice
+    case badDevice(String)
 
     var message: String {
         switch self {
@@ -49,22 +50,23 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .notRunning(let number): "Domain \(number) does not run."
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."
-        case .aboveMaximum(let number): "The size exceeds the maximum memory or virtual CPUs of domain \(number)."
-        case .badName: "The name is empty or longer than \(ForeignDomain.longestName) bytes."
-        case .badDuration: "The duration is below zero or longer than a day."
+        case .aboveMaximum(let number): "The request asks for more memory or more virtual CPUs than domain \(number) allows."
+        case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
+        case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
             "The guest's memory cannot be dumped, because domain \(number) is not in the state `crashed` or `shutdown`."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number):
             "The suspend was aborted, because the agent stopped. The guest (domain \(number)) is running again."
         case .noSuchImage(let path):
-            "The image \(path) is missing. To boot the guest instead, run `ovm vm stop NAME --force`, then start it."
-        case .anotherDomainCame: "The received domain is not the expected one."
-        case .deviceTaken(let device, let number): "Domain \(number) already has another device \(device)."
+            "The memory image \(path) is missing. To boot the guest without it, run `ovm vm stop NAME --force`, then start the machine."
+        case .anotherDomainCame: "The source server sent a different virtual machine than the target server expected."
+        case .deviceTaken(let device, let number): "Domain \(number) already has a device named \(device)."
         case .noSuchDrive(let device, let number): "Domain \(number) has no drive \(device)."
-        case .badDevice: "The description of the device cannot be read."
-        case .badCause: "The cause is empty or longer than \(SimulatedHostLimits.causeBytes) bytes."
-        case .tooManyFaults: "Too many faults are waiting, or too many names ignore a shutdown."
+        case .badDevice(let device): "The simulated host cannot parse the settings of device \(device)."
+        case .badCause: "The error text of the injected fault is empty or longer than \(SimulatedHostLimits.causeBytes) bytes."
+        case .tooManyFaults: "The simulated host already has \(SimulatedHostLimits.waitingFaults) injected faults, which is its limit."
+        case .tooManyIgnoringGuests: "At most \(SimulatedHostLimits.ignoringNames) simulated guests can be set to ignore a shutdown."
         }
     }
 }

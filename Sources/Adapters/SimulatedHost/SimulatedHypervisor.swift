@@ -57,7 +57,7 @@ package final class SimulatedHypervisor: HypervisorPort {
 
     package func listDomains() async throws(HypervisorError) -> [DomainReport] {
         guard case .domains(let documents) = try await look(.list) else { throw Self.mismatch }
-        guard documents.count <= SimulatedHostLimits.domains else { throw .invalidAnswer(reason: "it lists too many domains") }
+        guard documents.count <= SimulatedHostLimits.domains else { throw Self.tooManyDomains }
         do throws(DocumentFault) {
             var reports: [DomainReport] = []
             for document in documents { reports.append(try document.report()) }
@@ -78,7 +78,7 @@ package final class SimulatedHypervisor: HypervisorPort {
 
     package func usage() async throws(HypervisorError) -> [DomainUsage] {
         guard case .usage(let documents) = try await look(.usage, within: min(patience, Self.usagePatience)) else { throw Self.mismatch }
-        guard documents.count <= SimulatedHostLimits.domains else { throw .invalidAnswer(reason: "it lists too many domains") }
+        guard documents.count <= SimulatedHostLimits.domains else { throw Self.tooManyDomains }
         do throws(DocumentFault) {
             var usage: [DomainUsage] = []
             for document in documents { usage.append(try document.usage()) }
@@ -102,7 +102,7 @@ package final class SimulatedHypervisor: HypervisorPort {
     }
 
     package func perform(_ operation: DomainOperation) async -> DomainOperationResult {
-        guard !operation.isMove else { return .failed(cause: "The two servers are not connected.") }
+        guard !operation.isMove else { return .failed(cause: "The migration has no connection to the other server.") }
         do throws(LinkFailure) {
             switch try await ask(.perform(OperationDocument(operation)), within: nil) {
             case .performed(nil): return .done
@@ -140,6 +140,7 @@ package final class SimulatedHypervisor: HypervisorPort {
     /// The timeout for reading resource usage.
     private static let usagePatience = Duration.seconds(2)
     private static let mismatch = HypervisorError.invalidAnswer(reason: "it does not match the request")
+    private static let tooManyDomains = HypervisorError.invalidAnswer(reason: "it lists an impossible number of domains")
 
     static func bounded(_ text: String) -> String {
         text.utf8.count <= SimulatedHostLimits.causeBytes ? text : String(text.prefix(SimulatedHostLimits.causeBytes / 4)) + "..."
@@ -180,10 +181,13 @@ package final class SimulatedHypervisor: HypervisorPort {
 }
 
 extension LinkFailure {
+    private static let checkHost = "Check that `ovm simulated-host` is running."
+
     /// The result of an operation for the operator, as far as it is known.
     var operationCause: String {
         switch self {
         case .notSent(let reason): "The simulated host could not be reached, so nothing was done. \(reason)"
+        case .withheld(let reason): "The request was not sent to the simulated host, because \(reason)."
         case .lost: "The connection to the simulated host broke before the answer arrived. The result of the operation is unknown."
         case .timedOut: "The simulated host did not answer in time. The result of the operation is unknown."
         case .nonsense: "The simulated host sent an invalid answer. The result of the operation is unknown."
@@ -194,9 +198,10 @@ extension LinkFailure {
     /// The failure of a query.
     var hypervisorError: HypervisorError {
         switch self {
-        case .notSent(let reason): .unreachable(reason: "The simulated host could not be reached. \(reason)")
-        case .lost: .unreachable(reason: "The connection to the simulated host broke.")
-        case .timedOut: .unreachable(reason: "The simulated host did not answer in time.")
+        case .notSent(let reason): .unreachable(reason: "The simulated host could not be reached. \(reason)", advice: Self.checkHost)
+        case .withheld: .unreachable(reason: operationCause)
+        case .lost: .unreachable(reason: "The connection to the simulated host broke.", advice: Self.checkHost)
+        case .timedOut: .unreachable(reason: "The simulated host did not answer in time.", advice: Self.checkHost)
         case .cancelled: .unreachable(reason: "The agent cancelled its request to the simulated host.")
         case .nonsense: .invalidAnswer(reason: "it cannot be parsed")
         }

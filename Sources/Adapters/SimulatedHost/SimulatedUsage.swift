@@ -44,7 +44,7 @@ struct UsageDocument: Codable, Sendable {
         let counts = 0...DomainUsage.mostDevices
         guard nanoseconds >= 0, (0...SimulatedHostLimits.memory.count).contains(memory), (0...65_536).contains(virtualCPUs),
             counts.contains(disks), counts.contains(interfaces)
-        else { throw DocumentFault("the usage of domain \(domain) is outside the limits") }
+        else { throw DocumentFault("the usage values of domain \(domain) are impossible") }
         let milliseconds = UInt64(nanoseconds / 1_000_000)
         /// Returns a count for a rate per second. Devices further back in the list have lower counts.
         func count(_ perSecond: UInt64, _ place: Int) -> UInt64 { milliseconds * perSecond / (1_000 * UInt64(place + 1)) }

@@ -1,6 +1,7 @@
 import AgentPorts
 import Dispatch
 import Glibc
+import PoolModel
 import Synchronization
 
 /// The reason why work on the storage ended early.
@@ -11,6 +12,12 @@ enum StorageStop: Error, Hashable, Sendable {
 
     /// - Parameter message: one sentence with the cause, and one with the advice.
     static func other(_ message: String) -> StorageStop { .failed(VolumeError(.other, message)) }
+
+    /// The original does not fit into its copy. A copy has at least the size that the pool has recorded for the original.
+    static func tooLarge(_ original: String, bytes: Int64) -> StorageStop {
+        let size = Mebibytes(roundingUp: bytes)
+        return .other("\(original) is larger than the pool's records show. Request a size of at least \(size.count)M for the copy.")
+    }
 
     /// The system refused a call.
     ///
@@ -24,17 +31,29 @@ enum StorageStop: Error, Hashable, Sendable {
         case EROFS:
             .other(
                 """
-                The agent cannot \(action), because the storage is read-only. Mount the storage read-write. If that does not help, add its \
-                folder to `ReadWritePaths=` in ovm-agent.service.
+                The agent cannot \(action), because the storage is read-only. Mount the storage read-write. If that does not help, add the \
+                repository's path to `ReadWritePaths=` in ovm-agent.service.
                 """)
+        case ENOMEM, EMFILE, ENFILE:
+            .other("The system refused to \(action): \(SystemText.error(code)). Try again when the server is less busy.")
+        case EFBIG:
+            .other("The system refused to \(action): \(SystemText.error(code)). Use a repository whose file system allows larger files.")
         default:
             .other("The system refused to \(action): \(SystemText.error(code)). Check the storage, then try again.")
         }
     }
 }
 
-/// Error texts of the C library.
+/// Texts from the C library.
 enum SystemText {
+    /// This server as the subject of a sentence. A failed task does not show its server, and the engines do not know the server's name.
+    static var thisServer: String {
+        var buffer = [CChar](repeating: 0, count: 256)
+        guard gethostname(&buffer, 255) == 0 else { return "The server that ran the task" }
+        let name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return "The server with the host name \(name)"
+    }
+
     /// Returns the meaning of an `errno` value, for example "No space left on device". This function is thread-safe.
     static func error(_ number: Int32) -> String {
         var buffer = [CChar](repeating: 0, count: 128)

@@ -106,16 +106,13 @@ extension VolumeStorage {
                 let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: size.bytes, sharing: sibling)
                 if draft.isShared { return }
                 let original = try source.open(original.file)
-                guard try original.length() <= size.bytes else { throw Self.tooSmall(original.path) }
+                let length = try original.length()
+                guard length <= size.bytes else { throw StorageStop.tooLarge(original.path, bytes: length) }
                 try work.engine.requireSpace(for: original.status().allocatedBytes)
                 let watch = WorkWatch(stop, progress: work.progress) { () throws(StorageStop) in try work.engine.requireSpace(for: 0) }
                 try DiskCopy(source: original, target: draft.file, pace: pace, watch: watch).run()
             }
             return nil
         }
-    }
-
-    static func tooSmall(_ original: String) -> StorageStop {
-        .other("\(original) is larger than the size that was planned for the copy. Request a larger size, then try again.")
     }
 }

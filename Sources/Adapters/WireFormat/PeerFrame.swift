@@ -66,8 +66,7 @@ package enum PeerFrameCoding {
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
-            throw WireError(
-                "The message has changes from a newer agent, which this agent is too old to pass on. Update the agent on this server.")
+            throw WireError("This agent is too old to pass on changes that a newer agent made. Update the agent on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

@@ -30,8 +30,16 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
             }
             if wire.holdsUnknownFields { throw WireError.unknownField }
             let state = try PoolState(restoring: wire.model())
-            guard state.digest == wire.digest else { throw WireError("The checksum does not match the content.") }
+            guard state.digest == wire.digest else {
+                throw PoolStateDecodingError(
+                    message: """
+                        The snapshot of the pool's state is damaged: its checksum is wrong. \
+                        Remove this server from the pool, then join it again with an empty data directory.
+                        """)
+            }
             return state
+        } catch let error as PoolStateDecodingError {
+            throw error
         } catch let error as WireError where error.isNewer {
             throw PoolStateDecodingError(
                 message: """
@@ -43,16 +51,15 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         } catch let error as PoolStateRestoringError {
             throw refusal(error.message)
         } catch {
-            throw refusal("The data is damaged or has an unknown format.")
+            throw refusal("The data has an unknown format.")
         }
     }
 
     private func refusal(_ cause: String) -> PoolStateDecodingError {
         PoolStateDecodingError(
             message: """
-                The snapshot of the pool's state cannot be read. \
-                \(cause) Install the newest agent version on this server, and start the agent again. \
-                If the error remains, remove this server from the pool. Then join it again with an empty data directory.
+                The snapshot of the pool's state is damaged. \(cause) \
+                Remove this server from the pool, then join it again with an empty data directory.
                 """
         )
     }

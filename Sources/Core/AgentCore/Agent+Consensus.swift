@@ -90,10 +90,9 @@ extension Agent {
         effects.append(
             .retire(
                 """
-                This server (\(name)) has lost pool data. It had stored all changes up to index \(index), but now has fewer. \
-                Its data directory was \
-                probably restored from an old copy. Run `ovm server remove \(name)` on another server. Then move the data directory of \
-                \(name) away, and run `ovm pool join` on \(name).
+                This server (\(name)) has lost pool data. It had stored the pool's log up to entry \(index), but its log is now shorter. \
+                Its data directory was probably restored from an old copy. Run `ovm server remove \(name)` on another server. Then move \
+                the data directory of \(name) away, and run `ovm pool join` on \(name).
                 """))
     }
 

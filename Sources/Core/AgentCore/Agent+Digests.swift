@@ -95,8 +95,8 @@ extension Agent {
                 .notice(
                     .error,
                     """
-                    The pool data on server \(name) differs from the data on this server, at log entry \(index). Read the agent's log on \
-                    server \(name). If that agent has stopped, run `ovm server remove \(name)`, and join the server again.
+                    The pool data on server \(name) differs from the data on this server, at log entry \(index). If the agent on \(name) \
+                    stops for this reason, its log has the steps for the repair.
                     """))
         }
     }

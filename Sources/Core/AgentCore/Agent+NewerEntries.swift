@@ -37,7 +37,7 @@ extension Agent {
                 .error,
                 """
                 Server \(serverName(sender)) sent entry \(entry.index) of the pool's log, but this agent is too old to read it. \
-                \(entry.cause) This agent will probably stop soon. \
+                \(entry.cause) This agent will exit when a majority of the voting servers has confirmed the entry. \
                 Install the newest agent version on this server.
                 """))
     }

@@ -84,8 +84,8 @@ extension Agent {
                 """
                 This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. First check \
                 the network between the servers. If the network works, run `ovm server ls` on another server. \
-                If the other servers have a master, \(name) must join the pool again. To do so, run `ovm server remove \(name)` on another \
-                server. Then run `ovm pool join` on \(name), with an empty data directory.
+                If the other servers have a master, remove \(name) and join it again: run `ovm server remove \(name)` on another server. \
+                Then run `ovm pool join` on \(name), with an empty data directory.
                 """))
     }
 

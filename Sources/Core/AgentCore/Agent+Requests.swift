@@ -103,12 +103,16 @@ extension Agent {
             return
         }
         guard mayForward(entry, sender) else {
-            let text = "A command from server \(serverName(sender)) was refused. That server may not act as \(entry.principal)."
+            let name = serverName(sender)
+            let requester = if case .server(let id) = entry.principal { "server \(serverName(id))" } else { entry.principal.description }
+            let text = "A command from server \(name) was refused, because \(name) is not allowed to send it on behalf of \(requester)."
             effects.append(.notice(.warning, text))
             return
         }
-        if let refusal = entry.refusalOfSize {
-            effects.append(.notice(.warning, "A command from server \(serverName(sender)) was refused. \(refusal.message)"))
+        if entry.refusalOfSize != nil {
+            // The sender checks the size too, before it forwards a command.
+            let cause = "A command from server \(serverName(sender)) was refused, because the command is too large."
+            effects.append(.notice(.warning, "\(cause) \(entry.excessOfSize) Report this as a bug in ovm."))
             return
         }
         let token = requests.makeToken()

@@ -52,8 +52,8 @@ struct DomainList: Sendable {
                 .notice(
                     .error,
                     """
-                    The hypervisor does not list its domains. This server cannot start, stop or change virtual machines without that list. \
-                    Check that `xl list` works on this server.
+                    The agent cannot get the list of domains from the hypervisor. This server cannot start, stop or change virtual \
+                    machines without that list. Check that `xl list` works on this server.
                     """))
         }
         if isWanted { request(&effects) }

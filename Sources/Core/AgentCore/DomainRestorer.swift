@@ -21,7 +21,7 @@ package struct DomainRestorer: Hashable, Sendable {
             return "The agent is waiting until the service \(name) has finished restoring domains."
         }
         return """
-            The agent is waiting until the service \(name) is disabled. That service could start a second copy of a virtual machine \
+            The agent is blocked, because the service \(name) is enabled. That service could start a second copy of a virtual machine \
             at boot. Run `\(switchOffCommand)` on server \(server).
             """
     }

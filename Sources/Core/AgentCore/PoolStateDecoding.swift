@@ -13,7 +13,7 @@ extension PoolStateDecoding {
         do {
             let state = try decode(snapshot.data)
             return state.appliedIndex == snapshot.index
-                ? nil : "The snapshot ends at log entry \(state.appliedIndex), not \(snapshot.index)."
+                ? nil : "The copy ends at log entry \(state.appliedIndex), but the sender announced entry \(snapshot.index)."
         } catch {
             return error.message
         }

@@ -83,7 +83,7 @@ struct RequestTable: Sendable {
     private static func answer(_ outcome: CommandOutcome, at index: LogIndex) -> WriteAnswer {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
         return .unknown(
-            cause: "a second agent runs under this server's name, probably on a copy of this server")
+            cause: "two agents use this server's name, probably because the server was copied")
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

@@ -52,13 +52,16 @@ extension Agent {
             // The domains that this server lost must be destroyed first. The pool accepts no later run of a removed server.
             guard !hasGivenAway else { return false }
             halt(
-                "This server (\(server.name)) was removed from the pool. To use it again, join it with an empty data directory.", &effects)
+                """
+                This server (\(server.name)) was removed from the pool. To use the server again, run `ovm pool join` with an empty data \
+                directory.
+                """, &effects)
             return false
         }
         if server.storage != identity.storage {
             halt(
                 """
-                This server (\(server.name)) has a different data directory than when it joined the pool. \
+                The data directory of this server (\(server.name)) has a different ID than when the server joined the pool. \
                 Run `ovm server remove \(server.name)` on another server, then join \(server.name) again with an empty data directory.
                 """, &effects)
             return false
@@ -73,7 +76,7 @@ extension Agent {
                 """
                 Another agent runs as server \(server.name) and has connected to the pool, so this agent stops. \
                 This server or its data directory was probably copied. Find out which of the two servers is the original. \
-                Switch the other one off, then restart the agent on the original.
+                Switch the copy off, then restart the agent on the original.
                 """, &effects)
             return false
         }

@@ -35,7 +35,7 @@ extension VirtualMachine {
         guard let change = deviceChange else { return }
         throw Refused(
             .machineStateForbids,
-            "\(change.operation.subject) of virtual machine \(name) is being changed. \(adviceToWait), then \(request).")
+            "\(change.operation.subject) of virtual machine \(name) is being changed. \(adviceToWait), then try again to \(request).")
     }
 
     /// Xen changes the medium of emulated drives only.
@@ -45,7 +45,8 @@ extension VirtualMachine {
             .machineStateForbids,
             """
             The CD in drive \(operation.device) of virtual machine \(name) cannot be changed while the machine runs, because the machine \
-            is not HVM. Stop the virtual machine first (`ovm vm stop \(name)`), or detach the drive and attach another one.
+            is not HVM. Stop the virtual machine first (`ovm vm stop \(name)`). Or leave it running, detach the drive, and attach a new \
+            drive.
             """)
     }
 

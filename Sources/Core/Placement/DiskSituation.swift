@@ -151,7 +151,7 @@ extension PlacementRefusal {
             }
             return """
                 Detach the disk from \(holder.name) (`ovm vm disk detach`), or stop \(holder.name) first: `ovm vm stop \(holder.name)`. \
-                For a cluster file system, set the disk's access mode to `w!` in both vm.cfg files.
+                If the guests share a cluster file system on this disk, set its access mode to `w!` in both vm.cfg files.
                 """
         case .diskElsewhere(let path, _):
             return """
@@ -264,34 +264,6 @@ struct DiskContest: Hashable, Sendable {
         case .identified?: hasSeveralIdentities
         case .network?, nil: false
         }
-    }
-}
-
-extension PlacementDecision {
-    /// Returns a command that helps if no server was chosen. Disks come first, because they also keep the machine from other servers.
-    package func cure(for machine: VirtualMachineName) -> String? {
-        for verdict in verdicts {
-            if case .refused(let refusal) = verdict.finding, let cure = refusal.cure(for: machine) { return cure }
-        }
-        if let closed = verdicts.first(where: { $0.finding == .refused(.inMaintenance) }) {
-            return "End the maintenance of a server: `ovm server maintenance off \(closed.name)`."
-        }
-        for verdict in verdicts {
-            guard case .refused(.imageNotReached(let image)) = verdict.finding else { continue }
-            let advice = image.root.map { "Mount \($0) on a running server" } ?? "Try again when server \(image.name) can take \(machine)"
-            return "\(advice), or discard the saved memory: `ovm vm stop \(machine) --force`."
-        }
-        let conflicts = verdicts.compactMap { verdict -> RuleConflict? in
-            if case .refused(.brokenRule(let conflict)) = verdict.finding { conflict } else { nil }
-        }
-        let expected = verdicts.count { $0.finding == .refused(.runsThere) || $0.finding == .refused(.notPreferred) }
-        if conflicts.count + expected == verdicts.count, let cure = conflicts.first?.cure { return cure }
-        let absences: [PlacementRefusal] = [.lost, .stopped, .dead, .joining]
-        let isAbsent = { (verdict: PlacementVerdict) in absences.contains { verdict.finding == .refused($0) } }
-        guard verdicts.contains(where: isAbsent), verdicts.allSatisfy({ isAbsent($0) || $0.finding == .refused(.runsThere) }) else {
-            return nil
-        }
-        return "Try again when one of these servers is back. `ovm server ls` shows their status."
     }
 }
 

@@ -27,7 +27,7 @@ extension PoolState {
         try check(lifetime: definition.lifetimeMilliseconds, of: "An account")
         let isKeyTaken = definition.certificateKey.map { account(withCertificateKey: $0) != nil } ?? false
         guard !isKeyTaken else {
-            throw Refused(.invalidValue, "Another account uses the key of this certificate. Create a new key.")
+            throw Refused(.invalidValue, "Another account already has a certificate with the same key. Use a new key for this account.")
         }
         if let token = definition.token { try checkIsNew(token) }
         if let identity = definition.externalIdentity { try check(identity) }
@@ -220,7 +220,7 @@ extension PoolState {
 
     func check(lifetime: Int64?, of subject: String) throws(Refused) {
         guard let lifetime, !PoolLimits.accountLifetimeMilliseconds.contains(lifetime) else { return }
-        throw Refused(.invalidValue, "\(subject) must be valid for 1 minute to 3,650 days. Choose a lifetime in this range.")
+        throw Refused(.invalidValue, "\(subject)'s lifetime must be between 1 minute and 3,650 days. Choose a lifetime in this range.")
     }
 
     func expiry(after lifetime: Int64?) -> Expiry? {

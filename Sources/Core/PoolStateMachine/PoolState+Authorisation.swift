@@ -57,8 +57,8 @@ extension PoolState {
             """)
     }
 
-    static func notOwner(_ entry: PoolEntry) -> Refused {
-        Refused(.notAllowed, "\(entry.principal.subject) has no permission for this change. Ask the owner or a manager.")
+    static func notOwner(of noun: String, _ entry: PoolEntry) -> Refused {
+        Refused(.notAllowed, "\(entry.principal.subject) has no permission for this change. Ask a manager, or the owner of the \(noun).")
     }
 
     /// - Parameter role: the role of the entry's principal.

@@ -22,7 +22,12 @@ extension PoolState {
     /// Replaces the authority, and deletes unused join tokens. They name the former authority, whose key a removed server may have.
     mutating func replaceAuthority(_ next: PoolAuthority, asOf index: LogIndex, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard [next.certificate, next.privateKey].allSatisfy({ PoolLimits.authorityBytes.contains($0.count) }) else {
-            throw Refused(.invalidValue, "The new certificate or key of the certificate authority is empty or too large. Try again.")
+            throw Refused(
+                .invalidValue,
+                """
+                The new certificate authority has an invalid size (certificate: \(next.certificate.count) bytes, \
+                key: \(next.privateKey.count) bytes). Report this as a bug in ovm.
+                """)
         }
         // The master may have proposed a second authority before the first one was applied.
         guard let pool, let wanted = authority.wantedSince else { return .none }

@@ -43,7 +43,8 @@ extension PoolState {
         case .ready: break
         }
         if let failure = awaited.failures.last {
-            return "The start failed on server \(directory[failure.server].name), and the pool will try again. \(failure.cause)"
+            let server = directory[failure.server].name
+            return "The pool will retry the start. At the last attempt, server \(server) reported: \"\(failure.cause)\""
         }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else { return "The virtual machine starts in a moment." }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
@@ -51,10 +52,8 @@ extension PoolState {
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The virtual machine starts in a moment." }
-        return """
-            The start is delayed briefly while the pool waits for server \
-            \(first)\(missing.count > 1 ? " and \(missing.count - 1) more" : "").
-            """
+        let absent = missing.count > 1 ? "\(missing.count) servers to return, including \(first)" : "server \(first) to return"
+        return "The start is delayed briefly while the pool waits for \(absent)."
     }
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.
@@ -73,11 +72,14 @@ extension PoolState {
         let tooManyCPUs = "\(needs.virtualCPUs) virtual CPUs, but the largest server has room for only \(virtualCPUs)."
         guard needs.memory > memory else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
-            return ("The virtual machine needs \(tooManyCPUs)", "--vcpus \(rooms.map(\.virtualCPUs).max() ?? virtualCPUs)")
+            let free = rooms.map(\.virtualCPUs).max() ?? virtualCPUs
+            let load = free < virtualCPUs ? " With the present load, the limit is \(free)." : ""
+            return ("The virtual machine needs \(tooManyCPUs)\(load)", "--vcpus \(free)")
         }
         // Both values come from one server, so that the smaller machine fits there.
         let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
-        let cause = "The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory)."
+        let load = room.memory < memory.count ? " With the present load, the limit is \(room.memory) MiB." : ""
+        let cause = "The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory).\(load)"
         guard needs.virtualCPUs > virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return ("\(cause) The virtual machine also needs \(tooManyCPUs)", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")
     }
@@ -114,8 +116,7 @@ extension PoolState {
                 .noServerFits,
                 """
                 Virtual machine \(machine.name) must wait, because all suitable servers are busy starting other machines. \
-                The pool will try \
-                again in a moment. To start the virtual machine now, run `ovm vm start \(machine.name)`.
+                The pool will try again in a moment.
                 """)
         }
         let (server, _) = try chosen(of: shown(decision, to: sight(beside: machine)), for: machine, "take")

@@ -38,9 +38,16 @@ extension PoolState {
                 these settings, or ask an administrator to make this change.
                 """)
         }
+        guard settings.isEmpty else {
+            throw Refused(
+                .administratorNeeded,
+                """
+                Only an administrator may use \(Self.list(foreign)) as a disk, or choose the following settings: \(Self.list(settings)). \
+                Ask an administrator to make this change.
+                """)
+        }
         let released = self.settings.releasedPaths
         var sentences = ["Only an administrator may use \(Self.list(foreign)) as a disk."]
-        if !settings.isEmpty { sentences.append("These settings also need an administrator: \(Self.list(settings)).") }
         sentences.append(
             """
             Ask an administrator to make this change. Administrators can allow paths outside the repositories with `ovm pool set --release`.

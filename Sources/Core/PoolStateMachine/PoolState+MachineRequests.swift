@@ -112,9 +112,8 @@ extension PoolState {
                 "Make the virtual machine smaller: `ovm vm set \(machine.name) \($0.option)`."
             }
             // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.
-            let cure =
-                (machine.status == .suspended ? nil : smaller) ?? decision.cure(for: machine.name)
-                ?? "Stop other virtual machines, or change the memory, CPUs, preferred servers or rules of \(machine.name)."
+            let isResizable = machine.status != .suspended
+            let cure = (isResizable ? smaller : nil) ?? decision.cure(for: machine.name, isResizable: isResizable)
             let reasons = Self.reasons(of: decision, limit: 8)
             throw Refused(.noServerFits, "No server can \(verb) virtual machine \(machine.name). \(reasons)\(cure)")
         }

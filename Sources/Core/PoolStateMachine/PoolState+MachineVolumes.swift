@@ -18,12 +18,16 @@ extension PoolState {
                     List this path under `disk` in the configuration.
                     """)
             }
-            guard volume.kind == .disk || volume.kind == .iso && !disk.access.isWritten else {
+            guard volume.kind != .iso || !disk.access.isWritten else {
+                throw Refused(
+                    .invalidValue,
+                    "The new \(volume.mention) is read-only, but the configuration asks for write access. Set the access mode to `ro`.")
+            }
+            guard volume.kind == .disk || volume.kind == .iso else {
                 throw Refused(
                     .invalidValue,
                     """
-                    The new \(volume.mention) cannot be used as a writable disk. In the request, set the `kind` of this volume to \
-                    `disk`.
+                    The new \(volume.mention) cannot be created with a virtual machine. To create a disk instead, set its `kind` to `disk`.
                     """)
             }
         }

@@ -10,17 +10,17 @@ extension PoolState {
         switch entry.command {
         case .machine(let machine, let request):
             guard let found = self.machine(machine), reach.sight.sees(found) else { throw Self.notFound(machine) }
-            guard reach.own.sees(found) else { throw Self.notOwner(entry) }
+            guard reach.own.sees(found) else { throw Self.notOwner(of: "virtual machine", entry) }
             try check(request, reach, account, entry)
         case .createMachine(let definition): try check(definition.group, of: account)
         case .createVolume(let definition): try check(definition.group, of: account)
         case .createTemplate(let definition): try check(definition.group, of: account)
         case .volume(let reference, _):
             guard let volume = volume(reference), reach.sight.sees(volume) else { throw Self.notFound(reference) }
-            guard reach.own.sees(volume.owners) else { throw Self.notOwner(entry) }
+            guard reach.own.sees(volume.owners) else { throw Self.notOwner(of: volume.kind.noun, entry) }
         case .template(let reference, _):
             guard let template = template(reference), reach.sight.sees(template) else { throw Self.notFound(reference) }
-            guard reach.own.sees(template.owners) else { throw Self.notOwner(entry) }
+            guard reach.own.sees(template.owners) else { throw Self.notOwner(of: "template", entry) }
         case .rule(let rule, _): try check(rule, reach, entry)
         case .createRule(let definition): try check(definition, reach, entry)
         case .cancelTask(let task):

@@ -3,10 +3,12 @@ import PoolModel
 extension PoolState {
     mutating func createPool(_ foundation: PoolFoundation, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard pool == nil else { throw Refused(.poolExists, "The pool already exists. Nothing needs to be done.") }
-        guard NameRule.accepts(foundation.name, longest: 63), NameRule.accepts(foundation.account.name, longest: 64) else {
-            throw Refused(
-                .invalidValue,
-                "The name of the pool or the account is not allowed. Use 1 to 63 letters, digits, dots, hyphens or underscores.")
+        let characters = "letters, digits, dots, hyphens or underscores. Begin with a letter or digit."
+        guard NameRule.accepts(foundation.name, longest: 63) else {
+            throw Refused(.invalidValue, "The pool's name is not allowed. Use 1 to 63 \(characters)")
+        }
+        guard NameRule.accepts(foundation.account.name, longest: 64) else {
+            throw Refused(.invalidValue, "The first account's name is not allowed. Use 1 to 64 \(characters)")
         }
         guard foundation.account.role == .administrator, foundation.account.lifetimeMilliseconds == nil else {
             throw Refused(
@@ -116,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) contains operating system files. With `--release`, users could attach these files as disks. \
+                The folder \(folder) contains operating system files. `--release` would let users attach these files as disks. \
                 Choose a folder that contains only disks.
                 """
             )
@@ -142,8 +144,7 @@ extension PoolState {
                 .invalidValue, "The CPU overcommit ratio must be from 1 to 64, but the request has \(ratio). Choose a ratio in this range.")
         }
         if let limit = change.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw Refused(
-                .invalidValue, "The limit of voting servers must be 1, 3, 5 or 7, but the request has \(limit). Choose one of these.")
+            throw Refused(.invalidValue, "The limit of voting servers cannot be \(limit). Choose 1, 3, 5 or 7.")
         }
         if let time = change.voterReplacement {
             let seconds = time.components.seconds

@@ -178,8 +178,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The names of the server's network cards, bridges and storage roots take \(facts.listedBytes) bytes, but the limit is \
-                \(PoolLimits.factsBytes). Remove some of them on the server, or shorten their names.
+                The names of the server's network cards, bridges and storage roots are \(facts.listedBytes) bytes long in total, but the \
+                limit is \(PoolLimits.factsBytes). Use fewer or shorter names on the server.
                 """)
         }
     }
@@ -384,7 +384,7 @@ extension PoolState {
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
             throw Refused(
                 .serverNameTaken,
-                "The joining server has the same data directory or key as server \(known.name). Join with an empty data directory.")
+                "The joining server's data directory has the identity of server \(known.name). Join with an empty data directory.")
         }
         guard active.count < PoolLimits.servers else {
             throw Refused(.tooManyServers, "The pool has reached its limit of \(PoolLimits.servers) servers. Remove one first.")

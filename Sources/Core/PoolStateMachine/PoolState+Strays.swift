@@ -52,13 +52,8 @@ extension PoolState {
 
     func checkStrays(_ strays: [StrayDomain]) throws(Refused) {
         guard strays.count <= PoolLimits.machines, Self.areInOrder(strays) else {
-            throw Refused(
-                .invalidValue,
-                """
-                The server reported more than \(PoolLimits.machines) domains, or an unsorted list. Install the same agent version on all \
-                servers.
-                """
-            )
+            let fault = strays.count > PoolLimits.machines ? "has more than \(PoolLimits.machines) entries" : "is not in order"
+            throw Refused(.invalidValue, "A server's list of unmanaged domains \(fault). Report this as a bug in ovm.")
         }
     }
 

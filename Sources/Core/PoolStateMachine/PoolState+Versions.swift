@@ -33,7 +33,7 @@ extension PoolState {
         guard let version else {
             throw Refused(
                 .changedMeanwhile,
-                "The change was not made, because its target was probably deleted in the meantime. Check whether the target still exists.")
+                "The change was not made, because the object was probably deleted in the meantime. Check whether it still exists.")
         }
         throw Refused(
             .changedMeanwhile,

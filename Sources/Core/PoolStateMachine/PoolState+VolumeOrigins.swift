@@ -41,10 +41,11 @@ extension PoolState {
 
     private func require(_ kind: VolumeKind, among kinds: [VolumeKind], of name: VolumeName, _ deed: String) throws(Refused) {
         guard !kinds.contains(kind) else { return }
+        let other = kinds.count == 1 ? kinds[0].nounWithArticle : "another kind of volume"
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). Set the request's field `kind` to \
+            \(kind.subject(name)) cannot be \(deed). To create \(other) instead, set the request's field `kind` to \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
@@ -69,7 +70,7 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). \
+                    A copy of \(original.mention) cannot be \(definition.kind.nounWithArticle). \
                     Create the copy as \(original.kind.nounWithArticle) instead.
                     """)
         }

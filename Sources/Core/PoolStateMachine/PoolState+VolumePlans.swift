@@ -105,7 +105,8 @@ extension PoolState {
             guard let amount = needed[id], amount > .zero, let repository = repositories[id], let space = space(of: repository),
                 amount > space.available
             else { continue }
-            let reserved = space.reserved > .zero ? " Another \(space.reserved) is reserved for unfinished tasks." : ""
+            let held = min(space.reserved, space.free)
+            let reserved = held > .zero ? " Unfinished tasks have reserved the rest of its free space (\(held))." : ""
             throw Refused(
                 .storageFull,
                 """
@@ -134,7 +135,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                "\(name)" would be too \(size > .zero ? "large" : "small"). \
+                Volume "\(name)" would be too \(size > .zero ? "large" : "small"). \
                 The size must be from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
                 """)
         }

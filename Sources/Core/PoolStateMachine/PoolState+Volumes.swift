@@ -111,7 +111,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be resized. Choose a virtual machine disk from `ovm disk ls`.
+                \(volume.subject) cannot be resized. Only disks of virtual machines can be resized.
                 """)
         }
         try requireReady(volume)
@@ -140,19 +140,21 @@ extension PoolState {
 
     private mutating func approve(_ volume: Volume, _ isApproved: Bool, _ entry: PoolEntry) throws(Refused) {
         if let template = template(having: volume) {
+            let (advice, option) = isApproved ? ("Approve the template", "") : ("Withdraw the template's approval", " --withdraw")
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) belongs to template "\(template.name)". Approve the template: `ovm template approve \(template.name)`.
+                \(volume.subject) has no approval of its own, because it belongs to template "\(template.name)". \
+                \(advice) instead: `ovm template approve \(template.name)\(option)`.
                 """)
         }
         guard volume.kind != .disk, !volume.isFirstBoot else {
-            let reason = volume.isFirstBoot ? ", because it holds the first-boot settings of one virtual machine" : ""
+            let reason = volume.isFirstBoot ? "it holds the first-boot settings of one virtual machine" : "it is writable"
             let source = volume.isFirstBoot ? "that machine" : "a virtual machine that uses this disk"
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved for use by all accounts\(reason). Instead, create a template from \(source), \
+                \(volume.subject) cannot be offered to all accounts, because \(reason). Instead, create a template from \(source), \
                 and approve the template.
                 """)
         }

@@ -338,7 +338,7 @@ extension RaftNode {
     mutating func transferLeadership(to wanted: ServerID?) {
         guard role == .leader else { return }
         guard let target = wanted ?? bestSuccessor, target != id, configuration.voters.contains(target) else {
-            return effects.append(.notice("This server tried to hand over the master role, but no other voting server can take it."))
+            return effects.append(.notice("This server remains the master, because it found no voting server to hand the role over to."))
         }
         if let current = leading.transfer, wanted == nil || current.target == target { return }
         beginTransfer(to: target, stepsDown: leading.transfer?.stepsDown ?? false)
@@ -388,7 +388,7 @@ extension RaftNode {
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
             return effects.append(
-                .notice("The disk of this server hangs. The pool has no other server that could take over as master. Check the disk."))
+                .notice("This server's data disk hangs. The server remains the master, because no other server votes. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

@@ -331,8 +331,8 @@ extension RaftNode {
     /// follower has ended.
     mutating func reportLostEntries(to position: Int) {
         let peer = leading.peers[position]
-        effects.append(
-            .peerNotice(peer.server, "has lost pool data. It had stored all changes up to index \(peer.matchIndex), but now has fewer."))
+        let loss = "has lost pool data. It had stored the pool's log up to entry \(peer.matchIndex), but its log is now shorter."
+        effects.append(.peerNotice(peer.server, loss))
         emit(.entriesLost(matchIndex: peer.matchIndex), to: peer.server)
     }
 

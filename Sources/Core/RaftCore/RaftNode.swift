@@ -233,7 +233,7 @@ extension RaftNode {
     func fault(in message: RaftMessage) -> String? {
         guard isWithinBounds(message.term) else { return "the term \(message.term) is out of range" }
         guard isWithinReach(message.term) else {
-            return "the term \(message.term) is more than \(RaftBounds.termStep) above this server's term \(term)"
+            return "the election term jumps from \(term) to \(message.term), but the limit for one jump is \(RaftBounds.termStep)"
         }
         switch message.body {
         case .preVoteRequest(let lastIndex, let lastTerm), .voteRequest(let lastIndex, let lastTerm, _):
@@ -249,7 +249,7 @@ extension RaftNode {
             guard index > .zero, isWithinReach(index), snapshotTerm <= message.term else {
                 return "the snapshot of the pool's state has an invalid index or term"
             }
-            guard !configuration.voters.isEmpty else { return "the snapshot of the pool's state has no voter" }
+            guard !configuration.voters.isEmpty else { return "the snapshot of the pool's state lists no voting server" }
             return faultInPart(offset: offset, totalSize: totalSize, count: data.count)
         case .entriesLost(let matchIndex): return isWithinBounds(matchIndex) ? nil : "the log index is out of range"
         case .readIndexAnswer(_, let index): return isWithinBounds(index) ? nil : "the log index is out of range"
@@ -286,21 +286,23 @@ extension RaftNode {
             guard entry.term >= last else { return "log entry \(entry.index) has a lower term than the previous entry" }
             guard (0...RaftBounds.entryBytes).contains(entry.size) else { return "log entry \(entry.index) has an impossible size" }
             if case .configuration(let configuration) = entry.content, configuration.voters.isEmpty {
-                return "log entry \(entry.index) is a configuration without a voter"
+                return "log entry \(entry.index) would leave the pool without a voting server"
             }
             index = entry.index
             last = entry.term
         }
         guard isWithinBounds(index) else { return "the log entries are out of range" }
-        return last <= leaderTerm ? nil : "the log entries have a higher term than the message"
+        return last <= leaderTerm ? nil : "a log entry is from a later election term than its sender"
     }
 
     private func faultInPart(offset: Int, totalSize: Int, count: Int) -> String? {
         guard (0...settings.snapshotBytes).contains(totalSize) else {
             return "the snapshot of the pool's state has the invalid size of \(totalSize) bytes"
         }
-        guard offset >= 0, offset <= totalSize, count <= totalSize - offset else { return "the data is outside the snapshot" }
-        return count > 0 || totalSize == 0 ? nil : "the part of the snapshot is empty"
+        guard offset >= 0, offset <= totalSize, count <= totalSize - offset else {
+            return "a piece of the pool's state does not fit into the announced total of \(totalSize) bytes"
+        }
+        return count > 0 || totalSize == 0 ? nil : "it should carry a piece of the pool's state, but is empty"
     }
 }
 

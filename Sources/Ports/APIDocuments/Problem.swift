@@ -139,7 +139,7 @@ package enum ProblemKind: String, Hashable, Sendable, CaseIterable {
         case .notFound: "Not found"
         case .methodNotAllowed: "Method not allowed"
         case .conflict: "Not possible in the current state"
-        case .preconditionFailed: "The object has changed"
+        case .preconditionFailed: "The request is based on outdated data"
         case .noPlacement: "No server can run the virtual machine"
         case .keyReused: "The idempotency key was used for another request"
         case .gone: "No longer available"
@@ -149,7 +149,7 @@ package enum ProblemKind: String, Hashable, Sendable, CaseIterable {
         case .upgradeRequired: "An upgrade to WebSocket is needed"
         case .consoleUnreachable: "The console cannot be reached"
         case .providerUnavailable: "The identity provider cannot be used"
-        case .elsewhere: "Another server has to answer"
+        case .elsewhere: "Send the request to another server"
         case .notReady: "Not ready yet"
         case .storageUnavailable: "The storage cannot be used"
         case .tooMany: "A limit is reached"
@@ -158,7 +158,7 @@ package enum ProblemKind: String, Hashable, Sendable, CaseIterable {
         case .wrongPool: "The token is for another pool"
         case .noMaster: "No Server Pool Master"
         case .outcomeUnknown: "The outcome is unknown"
-        case .internalError: "The server failed"
+        case .internalError: "The server could not handle the request"
         }
     }
 }

@@ -140,11 +140,12 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .notRunning: "Start the virtual machine, then try again."
         case .noConsole: "Stop the machine, and add `serial = 'pty'` to its vm.cfg with `ovm vm edit`. Then start the machine again."
         case .noDisplay: "Stop the machine, and run `ovm vm set NAME --vnc on`. Then start the machine again."
-        case .noLog: "To turn on console logs, add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on that server. Then reboot it."
+        case .noLog:
+            "To turn on console logs, add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on that server. Then reboot the server."
         case .tooMany: "Close another console, or try again later."
         case .notAllowed: "Log in again with an account that may open this console."
         case .faulty: "Fix the cause, then try again."
-        case .lost: "Connect again. If that fails, check the servers with `ovm server ls`."
+        case .lost: "Connect again. If that fails, check the virtual machine (`ovm vm ls`) and its server (`ovm server ls`)."
         }
     }
 

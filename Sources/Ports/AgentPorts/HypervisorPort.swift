@@ -46,24 +46,24 @@ package protocol HypervisorPort: Sendable {
 
 /// The reason why the hypervisor gave no answer.
 package enum HypervisorError: Error, Hashable, Sendable {
-    /// The hypervisor cannot be reached. `reason` says what failed and why, in whole sentences.
-    case unreachable(reason: String)
-    /// The answer was invalid.
+    /// The hypervisor cannot be reached. `reason` says what failed and why, in whole sentences. `advice` is nil if no advice fits.
+    case unreachable(reason: String, advice: String? = nil)
+    /// The answer of a simulated host was invalid.
     case invalidAnswer(reason: String)
 
     /// The failure, in whole sentences and without advice.
     package var cause: String {
         switch self {
-        case .unreachable(let reason): reason
-        case .invalidAnswer(let reason): "The hypervisor's answer is invalid, because \(reason)."
+        case .unreachable(let reason, _): reason
+        case .invalidAnswer(let reason): "The simulated host's answer is invalid, because \(reason)."
         }
     }
 
     /// The cause, then the advice.
     package var message: String {
         switch self {
-        case .unreachable: "\(cause) Check that the hypervisor runs and that the agent can access it."
-        case .invalidAnswer: "\(cause) Check that the versions of the agent and the hypervisor match."
+        case .unreachable(let reason, let advice): advice.map { "\(reason) \($0)" } ?? reason
+        case .invalidAnswer: "\(cause) Check that the agent and `ovm simulated-host` have the same version."
         }
     }
 }

@@ -117,6 +117,8 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     case unsuitable(cause: String)
     /// The provider refused the login, or its proof is not valid.
     case refused(cause: String)
+    /// The provider's proof is not valid because of a setting or a clock, so another attempt would fail too.
+    case mismatched(cause: String, cure: String)
     /// Too many logins wait for the provider.
     case tooMany
 
@@ -124,6 +126,7 @@ package enum SignOnFailure: Error, Hashable, Sendable {
         switch self {
         case .absent: "Single sign-on is not set up on this server."
         case .notConfigured(let cause), .unavailable(let cause), .unsuitable(let cause), .refused(let cause): cause
+        case .mismatched(let cause, _): cause
         case .tooMany: "Too many single sign-on logins are in progress."
         }
     }
@@ -131,10 +134,12 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     /// The advice.
     package var cure: String {
         switch self {
-        case .absent, .notConfigured: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
+        case .absent: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
+        case .notConfigured: "Log in with a password (`ovm login`), or ask an administrator to correct sso.json."
         case .unavailable: "Try again later, or log in with a password: `ovm login`."
         case .unsuitable: "Log in with a password (`ovm login`), or ask an administrator to check the identity provider's settings."
         case .refused: "Log in again. If that fails, ask an administrator for help."
+        case .mismatched(_, let cure): cure
         case .tooMany: "Try again in a few seconds."
         }
     }

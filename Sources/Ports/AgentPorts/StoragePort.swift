@@ -87,9 +87,9 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .refusedBefore(let path, let mark):
             """
-            The disk refused an earlier write to the pool database \(path), so recent changes may be missing. Check the disk, and reboot \
-            this server. If the disk is healthy, delete the file \(mark), then start the agent. \
-            If the disk is faulty, replace it, remove this server from the pool, and join the server again.
+            The disk refused an earlier write to the pool database \(path), so recent changes may be missing. Check the disk. \
+            If the disk is faulty, replace it, remove this server from the pool, and join the server again. \
+            If the disk is healthy, reboot this server to discard cached data. Then delete the file \(mark) and start the agent.
             """
         case .schemaTooNew(let found, let supported):
             """
@@ -103,13 +103,13 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .recordTooNew(let path, let row, let cause):
             """
-            The pool database \(path) has data that was written by a newer version of ovm (at `\(row)`). \(cause) Install the newest agent \
+            The pool database \(path) has a record (`\(row)`) that was written by a newer agent. \(cause) Install the newest agent \
             version on this server, then start the agent again.
             """
         case .inUse(let path):
             "The pool database \(path) is in use by another process. Stop the agent that already uses this data directory."
         case .cannotOpen(let path, let reason):
-            "The pool database \(path) cannot be opened. \(reason) Fix this, then try again."
+            "The pool database \(path) cannot be opened. \(reason)"
         }
     }
 }

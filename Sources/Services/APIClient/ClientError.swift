@@ -10,8 +10,8 @@ package enum ClientError: Error, Hashable, Sendable {
     case outcomeUnknown(cause: String)
     /// The pool refused the request.
     case problem(ProblemDocument)
-    /// The answer is not usable for this program. The request has changed nothing.
-    case badAnswer(cause: String)
+    /// The answer is not usable for this program. The request has changed nothing. `cure` is nil if no advice fits.
+    case badAnswer(cause: String, cure: String? = ClientError.cureOfOtherVersion)
     /// The caller cancelled the request.
     case cancelled
     /// The task of the request failed or was cancelled.
@@ -22,6 +22,13 @@ package enum ClientError: Error, Hashable, Sendable {
     private static let noMaster = "No Server Pool Master can be reached."
     package static let cureOfNoMaster =
         "If agents are down, start them: `systemctl start ovm-agent`. More than half of the voting servers must be running."
+    package static let cureOfOtherVersion = "Check that this computer and the server run the same version of ovm."
+    static let cureOfBug = "Report this as a bug in ovm."
+
+    /// The error for a failure of a type that no function of this module throws.
+    static func unexpected(_ error: any Error, in operation: String) -> ClientError {
+        .badAnswer(cause: "\(operation) failed with an unexpected error (\(error)).", cure: cureOfBug)
+    }
 
     /// One line, with one or more sentences for the cause and one for the remedy.
     package var message: String {
@@ -32,8 +39,8 @@ package enum ClientError: Error, Hashable, Sendable {
             "The outcome of the request is unknown. \(cause) Check whether the change was made. If not, repeat the command."
         case .problem(let problem):
             problem.commandLineDetail
-        case .badAnswer(let cause):
-            "\(cause) Check the server's address and port. Also check that this computer and the server run the same version of ovm."
+        case .badAnswer(let cause, let cure):
+            cure.map { "\(cause) \($0)" } ?? cause
         case .cancelled:
             "The request was cancelled before its answer arrived. Check whether the change was made. If not, repeat the command."
         case .taskFailed(let cause), .badRequest(let cause):
@@ -72,7 +79,7 @@ package enum ClientError: Error, Hashable, Sendable {
 enum AttemptFailure: Error, Hashable, Sendable {
     /// No part of the request was sent.
     case notSent(cause: String)
-    /// The server answered, but this program refused its certificate. No part of the request was sent. `cause` ends with advice.
+    /// This program refused the server's certificate, or has no key for the server. No part of the request was sent.
     case untrusted(cause: String)
     /// The request was sent at least in part, but no complete answer arrived.
     case lost(cause: String)

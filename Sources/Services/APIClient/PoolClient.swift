@@ -48,7 +48,9 @@ package struct PoolClient: Sendable {
     func follow<Document: PagedDocument>(_ list: inout Document, _ path: String) async throws(ClientError) {
         var pages = 1
         while let next = list.next {
-            guard pages < Self.pagesOfList else { throw .badAnswer(cause: "The server returned too many pages for the list \(path).") }
+            guard pages < Self.pagesOfList else {
+                throw .badAnswer(cause: "The list \(path) did not end after \(pages) requests.", cure: ClientError.cureOfBug)
+            }
             list.append(try await read(Document.self, path + (path.contains("?") ? "&" : "?") + "after=\(PercentText.encode(next))"))
             pages += 1
         }
@@ -74,7 +76,7 @@ package struct PoolClient: Sendable {
         do {
             return try APIJSON.encode(document)
         } catch {
-            throw .badAnswer(cause: "The request cannot be encoded as JSON (\(error)).")
+            throw .badRequest(cause: "The request cannot be encoded as JSON (\(error)). \(ClientError.cureOfBug)")
         }
     }
 

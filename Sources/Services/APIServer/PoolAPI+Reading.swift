@@ -74,7 +74,7 @@ extension PoolAPI {
         }
         switch read {
         case .value(let result, _): return try result.get().get()
-        case .refused(let cause, _): throw Self.noMaster(cause)
+        case .refused(let cause, let context): throw Self.notTaken(cause, context)
         }
     }
 
@@ -86,7 +86,7 @@ extension PoolAPI {
         }
         switch read {
         case .value(let result, _): return try result.get().get().document
-        case .refused(let cause, _): throw Self.noMaster(cause)
+        case .refused(let cause, let context): throw Self.notTaken(cause, context)
         }
     }
 
@@ -103,7 +103,7 @@ extension PoolAPI {
     ) async throws(APIRefusal) -> Reading<Document> {
         switch await pool.read(consistency, seenBy: sight, { Self.reading($0, $1, about: subject, view) }) {
         case .value(let result, _): return try result.get()
-        case .refused(let cause, _): throw Self.noMaster(cause)
+        case .refused(let cause, let context): throw Self.notTaken(cause, context)
         }
     }
 

@@ -48,7 +48,7 @@ extension PoolAPI {
             await recordChange(write.command, by: write.principal, at: index, write.request)
             return Written(result: result, index: index, sight: write.sight)
         case .outcome(.refused(let refusal), _): throw await refused(refusal, by: written.context, write.command, seenBy: write.sight)
-        case .notTaken(let cause): throw Self.noMaster(cause)
+        case .notTaken(let cause): throw Self.notTaken(cause, written.context)
         case .unknown(let cause):
             recordUnknownOutcome(of: write.command, by: write.principal, write.request)
             throw Self.outcomeUnknown(cause)

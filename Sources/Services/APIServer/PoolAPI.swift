@@ -158,7 +158,7 @@ package final class PoolAPI: Sendable {
     ) async throws(APIRefusal) -> PoolAccess.Reader {
         switch await pool.reader(showing: credential, at: clock.now().wall, consistency) {
         case .value(let result, _): return try result.get()
-        case .refused(let cause, _): throw Self.noMaster(cause)
+        case .refused(let cause, let context): throw Self.notTaken(cause, context)
         }
     }
 
@@ -171,11 +171,16 @@ package final class PoolAPI: Sendable {
         return max(.milliseconds(100), .milliseconds(expiry.milliseconds - now.milliseconds))
     }
 
-    static func noMaster(_ cause: String) -> APIRefusal {
+    /// The refusal for a request that the agent did not take. The number of running agents matters only if the agent knows no master.
+    static func notTaken(_ cause: String, _ context: AnswerContext) -> APIRefusal {
+        noMaster(cause, suspectsMajority: context.mastership.master == nil && !context.isStopping)
+    }
+
+    static func noMaster(_ cause: String, suspectsMajority: Bool = true) -> APIRefusal {
+        let majority = " If no server works, check that more than half of the agents are running: `systemctl status ovm-agent`."
         var refusal = APIRefusal(
             .noMaster, cause: "The request cannot be handled at the moment. \(SentenceText.of(cause))",
-            cure: "Try again, or use another server. If no server works, check that more than half of the agents are running: "
-                + "`systemctl status ovm-agent`.")
+            cure: "Try again, or use another server." + (suspectsMajority ? majority : ""))
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }

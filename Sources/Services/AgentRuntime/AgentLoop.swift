@@ -261,9 +261,10 @@ package actor AgentLoop {
         finish(
             .halted(
                 """
-                The pool was recovered without this server (\(ownName)) when an operator ran `ovm pool recover`. First switch \(ownName) \
-                off, so that its virtual machines cannot run twice. Next, on server \(name), run `ovm server declare-dead \(ownName)` and \
-                `ovm server remove \(ownName)`. Then boot \(ownName), and join it to the pool again with an empty data directory.
+                This server (\(ownName)) is locked out of the pool, because an operator has run `ovm pool recover` on another server. \
+                First switch \(ownName) off, so that its virtual machines cannot run twice. Next, on server \(name), run \
+                `ovm server declare-dead \(ownName)` and `ovm server remove \(ownName)`. Then boot \(ownName), empty its data directory, \
+                and run `ovm pool join` there.
                 """))
     }
 

@@ -76,17 +76,24 @@ package actor CertificateRenewal {
             }
             wanted = nil
         } catch {
-            log.error("The pool's new certificate authority cannot be used. \(error.message) The agent tries again within a minute.")
+            let opening = "The pool's new certificate authority cannot be used."
+            switch error {
+            // An agent has made this authority, so an operator cannot replace its parts.
+            case .keyMismatch, .malformed, .unsupportedKey:
+                log.error("\(opening) Its certificate or private key is not valid. Report this as a bug in ovm.")
+            default: log.error("\(opening) \(error.messageOfRetriedWrite) The agent tries again within a minute.")
+            }
         }
     }
 
     private func report(_ error: TLSError, _ lifetime: CertificateLifetime, isNearEnd: Bool, at now: MonotonicInstant) {
         guard reports.isDue(at: now, isNearEnd: isNearEnd) else { return }
+        let cause: String = if case .configurationRefused(let fault) = error { fault.messageOfRetriedWrite } else { error.message }
         log.log(
             level: isNearEnd ? .error : .warning,
             """
             The certificate of this server, valid until \(lifetime.notAfter), could not be renewed. \
-            \(error.message) The agent also retries by itself every hour. \
+            \(cause) The agent tries again every hour. \
             If the certificate expires, clients will reject this server.
             """)
     }

@@ -123,8 +123,7 @@ package actor PoolReplay: PoolArchive {
         do throws(PastError) { return .success(try await past.pastEntries(after: index, through: last)) } catch { return .failure(error) }
     }
 
-    private static let broken = ArchiveRefusal.unreadable(
-        message: "The history on this server is damaged.")
+    private static let broken = ArchiveRefusal.unreadable(message: "The stored log is damaged.")
 }
 
 /// A state to which entries are applied, from the first index to the last.

@@ -92,16 +92,27 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
     var cause: String {
         switch self {
         case .malformed: "The ID token of the identity provider cannot be read."
-        case .algorithmRefused: "The ID token is not signed with RS256 or ES256."
+        case .algorithmRefused: "The identity provider did not sign its ID token with RS256 or ES256."
         case .unknownKey: "The ID token is signed with a key that the identity provider has not published."
-        case .wrongSignature: "The signature of the ID token is wrong."
-        case .otherIssuer: "The ID token's issuer does not match the one in sso.json."
+        case .wrongSignature: "The ID token from the identity provider has a wrong signature."
+        case .otherIssuer: "The issuer in the identity provider's ID token differs from `issuer` in the server's sso.json."
         case .otherAudience: "The ID token is meant for another application (it does not match `clientID` in the server's sso.json)."
         case .noSubject: "The subject in the ID token is empty, or longer than 255 bytes."
         case .expired: "The ID token has expired, or the clocks of this server and the identity provider differ."
         case .notYetValid:
-            "The ID token is not valid yet. The clocks of this server and the identity provider probably differ."
+            "The ID token from the identity provider is not valid yet. The clocks of this server and the provider probably differ."
         case .otherNonce: "The ID token was issued for a different login attempt."
+        }
+    }
+
+    /// The advice if another login would fail too. Nil if it may succeed.
+    var cure: String? {
+        switch self {
+        case .algorithmRefused: "Ask an administrator to choose one of these algorithms at the identity provider."
+        case .otherIssuer, .otherAudience: "Ask an administrator to compare sso.json with the identity provider's settings."
+        case .noSubject: "Ask an administrator to check the identity provider's settings."
+        case .notYetValid: "Ask an administrator to check both clocks."
+        case .malformed, .unknownKey, .wrongSignature, .expired, .otherNonce: nil
         }
     }
 }

@@ -26,7 +26,9 @@ struct KnownProvider: Sendable {
         let document = try await get(ProviderDocument.self, place, client)
         guard let addresses = ProviderAddresses(document, issuer: issuer) else {
             throw .unsuitable(
-                cause: "The identity provider's `issuer` does not match sso.json, or one of the provider's addresses does not use HTTPS.")
+                cause: document.issuer == issuer.description
+                    ? "The identity provider has published an address that is not a valid HTTPS address."
+                    : "The issuer that the identity provider reports differs from `issuer` in the server's sso.json.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable
         return KnownProvider(settings: settings, addresses: addresses, keys: keys, readAt: now, client: client)

@@ -60,23 +60,25 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
         } catch DecodingError.typeMismatch(_, let context) {
             throw Self.failure("\(context.codingPath.first.map { "`\($0.stringValue)`" } ?? "a value") has the wrong type")
         } catch {
-            throw Self.failure("the file cannot be decoded")
+            throw Self.failure("a value is null, or is not valid JSON")
         }
         if let fault { throw Self.failure(fault) }
     }
 
     private static func failure(_ fault: String) -> SignOnFailure {
-        .notConfigured(cause: "sso.json has an error. \(SentenceText.of(fault))")
+        .notConfigured(cause: "The file sso.json has an error. \(SentenceText.of(fault))")
     }
 
     /// The first error, as part of a sentence. Nil if there is none.
     private var fault: String? {
-        guard let address = WebAddress(issuer), !issuer.contains("?"), issuer.utf8.count <= Self.longestText else {
-            return "`issuer` is not an HTTPS address of at most \(Self.longestText) bytes"
-        }
+        guard issuer.utf8.count <= Self.longestText else { return "`issuer` is longer than \(Self.longestText) bytes" }
+        guard let address = WebAddress(issuer) else { return "`issuer` is not an HTTPS address" }
+        guard !issuer.contains("?") else { return "`issuer` must not contain a question mark" }
         guard Self.isPlain(clientID) else { return "`clientID` must have 1 to \(Self.longestText) visible characters" }
         if address.isEncrypted, let authorities, !authorities.hasPrefix("/") { return "`authorities` is not an absolute path" }
-        guard (scopes ?? []).allSatisfy(Self.isPlain) else { return "`scopes` has an empty entry or an entry with spaces" }
+        guard (scopes ?? []).allSatisfy(Self.isPlain) else {
+            return "each entry of `scopes` must be one word of 1 to \(Self.longestText) ASCII characters"
+        }
         guard (roles ?? [:]).count + (groups ?? [:]).count <= Self.mostMappings else {
             return "`roles` and `groups` together have more than \(Self.mostMappings) entries"
         }

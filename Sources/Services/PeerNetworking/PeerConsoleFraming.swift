@@ -55,7 +55,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
             do {
                 take(try PeerFrameCoding.decode(bytes), context)
             } catch {
-                fail("The virtual machine's server sent an invalid message", context)
+                fail("The agent on the virtual machine's server sent an invalid message", context)
             }
         }
         return !isEnding
@@ -71,7 +71,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
         case .consoleEnd(let failure): end(failure, context)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .transferCall, .transferAccepted, .transferBytes,
             .transferEnd:
-            fail("The virtual machine's server sent an unexpected message", context)
+            fail("The agent on the virtual machine's server sent an unexpected message", context)
         }
     }
 

@@ -15,7 +15,7 @@ extension PeerNetwork: ConsoleGateway {
             throw .lost(cause: "The address of the virtual machine's server is not known yet.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw .lost(cause: "Server \(peer.name) has the invalid address \(peer.address). Use HOST:PORT, with a port from 1 to 65535.")
+            throw .lost(cause: "The stored address of server \(peer.name) is not valid (\(peer.address)).")
         }
         let loop = configuration.consoleLoops.next()
         let call = PeerConsoleCall(

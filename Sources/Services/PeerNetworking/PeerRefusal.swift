@@ -34,9 +34,9 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .replaced: "a newer connection replaced this one"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
-        case .unreadableFrame(let reason): "the other side sent a message that this agent cannot read. \(reason)"
+        case .unreadableFrame(let reason): "this agent cannot read what the other side sent. \(reason)"
         case .introducedWrongly: "the other side sent an unexpected message, or claimed to be a different server"
-        case .tooManyConsoles: "this agent has reached its limit of consoles"
+        case .tooManyConsoles: "this agent refused to open another console, because too many are open"
         case .tooOld(let version, let oldest):
             "the other agent uses protocol version \(version), but this agent needs \(oldest) or later. Update the other agent"
         }

@@ -68,8 +68,8 @@ package struct PoolBootstrap: Sendable {
         } catch {
             throw .storage(error)
         }
+        try writePoolFile(pool, key, token)
         do {
-            try writePoolFile(pool, key, token)
             try RunCounter(of: setup.directory).beginDirectory()
             // agent.json is written last: a directory without it belongs to no pool.
             try setup.configuration(pool: pool.description, poolName: poolName, server: 1, storage: storageID, peers: [])
@@ -121,7 +121,7 @@ package struct PoolBootstrap: Sendable {
             ])
     }
 
-    private func writePoolFile(_ pool: PoolID, _ key: PrivateKey, _ token: BearerToken) throws(EnvironmentError) {
+    private func writePoolFile(_ pool: PoolID, _ key: PrivateKey, _ token: BearerToken) throws(SetupError) {
         let file = PoolFile(
             pool: pool.description, token: token.text,
             servers: [

@@ -129,7 +129,7 @@ package struct PoolJoin: Sendable {
         do {
             return try APIJSON.encode(document)
         } catch {
-            throw .invalid(cause: "The request cannot be encoded.", cure: "Report this error, and include the output of `ovm --version`.")
+            throw .invalid(cause: "The request cannot be encoded.", cure: "Report this as a bug in ovm.")
         }
     }
 
@@ -137,7 +137,8 @@ package struct PoolJoin: Sendable {
         do {
             return try APIJSON.decode(type, from: data)
         } catch {
-            throw .invalid(cause: "The pool's answer cannot be read.", cure: "Install the pool's version of ovm on this server.")
+            throw .invalid(
+                cause: "The pool's answer cannot be read.", cure: "Check that this server and the pool use the same version of ovm.")
         }
     }
 
@@ -179,7 +180,7 @@ package struct PoolJoin: Sendable {
         } catch let error as EnvironmentError {
             throw .environment(error)
         } catch {
-            throw .invalid(cause: "\(error).", cure: "Fix this, then join again with the same token.")
+            throw .invalid(cause: "The join failed with an unexpected error (\(error)).", cure: "Report this as a bug in ovm.")
         }
     }
 
@@ -224,7 +225,7 @@ struct JoinAttempt {
         } catch let error as CertificateError {
             throw .certificate(error)
         } catch {
-            throw .invalid(cause: "\(error).", cure: "Fix this, then join again.")
+            throw .invalid(cause: "The join failed with an unexpected error (\(error)).", cure: "Report this as a bug in ovm.")
         }
     }
 

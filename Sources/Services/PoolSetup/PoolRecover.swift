@@ -67,8 +67,8 @@ package struct PoolRecover: Sendable {
             throw .invalid(
                 cause: "Server \(server.name) still answers at \(address). A recovery now could leave the pool with two masters.",
                 cure: """
-                    Check whether the pool works again. If not, stop the agent on \(server.name) (`systemctl disable --now ovm-agent`), \
-                    then repeat this command.
+                    If the pool works, you need no recovery. Otherwise stop the agent on \(server.name) \
+                    (`systemctl disable --now ovm-agent`), then repeat this command.
                     """)
         }
     }
@@ -118,24 +118,24 @@ extension PoolRecover {
         let time = QuantityText.time(APITime(milliseconds: recovery.lastChange.milliseconds))
         return """
             Pool "\(poolName)" will start again on server \(recovery.server.name) alone, without \(others).
-            Two numbers show how new the data of this server is: term \(recovery.lastTerm), index \(recovery.lastIndex). \
-            The last change was at \(time).
             Changes that only the other servers had will be lost.
-            If several servers still work, run this command on each of them first, without confirming. Then confirm only on the server \
-            with the highest term. If the terms are equal, choose the server with the highest index.
             The other servers have \(recovery.machinesElsewhere) of the virtual machines. These machines stay Unknown until you declare \
             their servers dead.
             Never start the agents of the other servers with their old data. Remove these servers from the pool, then join them again.
+            The data of this server has term \(recovery.lastTerm) and index \(recovery.lastIndex). The last change was at \(time).
+            If several servers still work, first find the one with the newest data. Run this command on each, and press Enter at the \
+            prompt to change nothing. Then recover only on the server with the highest term. If the terms are equal, choose the server \
+            with the highest index.
 
             """
     }
 
     /// The question on a terminal. The answer is the pool's name.
-    package static let question = "If a majority of the voting servers will never return, type the name of the pool: "
+    package static let question = "If at least half of the voting servers are permanently lost, type the name of the pool: "
 
     /// The advice after the operator has not confirmed, or if there is no terminal to ask on.
     package var unconfirmed: String {
-        "Nothing was changed. If a majority of the voting servers will never return, repeat the command with `--yes \(poolName)`."
+        "Nothing was changed. If at least half of the voting servers are permanently lost, repeat the command with `--yes \(poolName)`."
     }
 
     /// The result, with the next steps.

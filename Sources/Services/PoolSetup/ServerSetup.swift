@@ -94,14 +94,15 @@ package struct ServerSetup: Sendable {
     }
 
     /// Writes the pool file of root on this server.
-    func write(_ file: PoolFile) throws(EnvironmentError) {
+    func write(_ file: PoolFile) throws(SetupError) {
         let bytes: Data
         do {
             bytes = try APIJSON.encode(file)
         } catch {
-            throw .refused(operation: "encode", path: directory.poolFile, reason: "\(error)")
+            throw .invalid(
+                cause: "ovm cannot create the content of \(directory.poolFile) (\(error)).", cure: "Report this as a bug in ovm.")
         }
-        try directory.write(Array(bytes), to: directory.poolFile)
+        do { try directory.write(Array(bytes), to: directory.poolFile) } catch { throw .environment(error) }
     }
 
     func configuration(pool: String, poolName: String, server: UInt64, storage: UniqueIdentifier, peers: [AgentConfiguration.Peer])

@@ -71,6 +71,18 @@ struct TokenAndJoinTests {
         #expect(try await scene.send("POST", "/v1/tokens", as: "ulla").status == 403)
     }
 
+    @Test("a host name that no certificate can have is refused before the server becomes a member")
+    func refusesHostName() async throws {
+        let scene = try await Scene()
+        let token = try await createToken(scene)
+        let body = try request(token, key: try PrivateKey.generate()) { $0.queryAddress = "xen_3:4443" }
+
+        let answer = try await scene.send("POST", "/v1/join", bytes: body, as: nil)
+
+        #expect(answer.status == 400 && answer.text.contains("xen_3"))
+        #expect(try await scene.send("GET", "/v1/servers/gamma").status == 404)
+    }
+
     @Test("a repeated creation is refused, because a token's text is shown only once")
     func repeatedToken() async throws {
         let scene = try await Scene()

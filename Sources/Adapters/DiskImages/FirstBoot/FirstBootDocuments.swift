@@ -81,7 +81,7 @@ struct FirstBootDocuments {
         }
         for server in settings.nameServers where family(of: server) == nil {
             throw refusal(
-                "The DNS server \(PlainText.shown(server)) is not a valid IP address", "Use an address such as 10.0.0.2.")
+                "The DNS server address \(PlainText.shown(server)) is invalid", "Use an IP address such as 10.0.0.2.")
         }
         let interface = Network.Interface(
             match: .init(name: "e*"), dhcp4: settings.address == nil ? true : nil, addresses: settings.address.map { [$0] }, routes: routes,
@@ -101,7 +101,7 @@ struct FirstBootDocuments {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         do { return String(decoding: try encoder.encode(document), as: UTF8.self) + "\n" } catch {
-            throw refusal("The settings for the first boot cannot be written as JSON", "Use only plain text in these settings.")
+            throw refusal("The agent could not convert the settings for the first boot to JSON", "Report this as a bug in ovm.")
         }
     }
 }

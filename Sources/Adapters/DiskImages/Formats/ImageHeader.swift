@@ -89,6 +89,6 @@ private struct ForeignFormat {
         ForeignFormat("QED".utf8 + [0], "is a QED disk image", convert),
         ForeignFormat("WithoutFreeSpace".utf8, "is a disk image of Parallels", convert),
         ForeignFormat("WithouFreSpacExt".utf8, "is a disk image of Parallels", convert),
-        ForeignFormat("<?xml".utf8, "is an XML file", "Upload the disk image, or the whole machine as one OVA file."),
+        ForeignFormat("<?xml".utf8, "is an XML file, not a disk image", "Upload the disk image, or the whole machine as one OVA file."),
     ]
 }

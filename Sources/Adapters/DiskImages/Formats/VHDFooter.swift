@@ -18,7 +18,10 @@ enum VHDFooter {
                 "depends on a parent VHD file",
                 "Merge the files, for example with Merge-VHD of Hyper-V, then upload the result.")
         }
-        guard type == 2 || type == 3 else { throw image.refusal("is a VHD file of the unknown type \(type)", "Upload the file again.") }
+        guard type == 2 || type == 3 else {
+            throw image.refusal(
+                "is a VHD file of the unknown type \(type)", "Export the disk as a fixed or dynamic VHD file, then upload the result.")
+        }
         return Int64(clamping: fields.number(at: 48, as: UInt64.self))
     }
 }

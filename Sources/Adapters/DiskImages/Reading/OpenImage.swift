@@ -61,6 +61,9 @@ extension VolumeError {
             let cure = place.map { "Free some space in \($0)" } ?? "Delete unused disks or ISO files"
             return VolumeError(.full, "The server cannot \(action), because no space is left. \(cure), then try again.")
         }
+        guard code != ENOMEM, code != EMFILE, code != ENFILE else {
+            return VolumeError(.other, "The server cannot \(action): \(reason). Try again when the server is less busy.")
+        }
         return VolumeError(.other, "The server cannot \(action): \(reason). Check \(place ?? "the storage"), then try again.")
     }
 }

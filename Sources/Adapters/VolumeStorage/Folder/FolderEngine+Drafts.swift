@@ -19,9 +19,8 @@ extension FolderEngine {
         var isShared = false
         if let original {
             let source = try open(original)
-            guard try source.status().bytes <= bytes else {
-                throw .other("\(source.path) is larger than the size that was planned for the copy. Request a larger size, then try again.")
-            }
+            let length = try source.status().bytes
+            guard length <= bytes else { throw .tooLarge(source.path, bytes: length) }
             isShared = try CloningTrials.clone(source, to: draft)
         }
         try draft.setLength(bytes)

@@ -20,11 +20,7 @@ struct FolderEngine: FileEngine {
     /// Opens the folder if it is this repository. Without its storage, a mount point is an empty folder, and must not be written to.
     func openRoot() throws(StorageStop) -> OpenFolder {
         guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
-            throw .other(
-                """
-                The server that ran the task cannot find the repository at \(place.location). `ovm storage ls` shows which servers \
-                have access. Mount the storage on the servers without access.
-                """)
+            throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage on that server.")
         }
         return root
     }
@@ -58,7 +54,7 @@ struct FolderEngine: FileEngine {
         try HostFolders.requireStorage(place.location)
         guard let root = try OpenFolder.open(place.location) else {
             throw .other(
-                "The server that ran the task has no folder \(place.location). Create the folder or mount the storage, then try again.")
+                "\(SystemText.thisServer) has no folder \(place.location). Create the folder or mount the storage, then try again.")
         }
         if let identity = try Self.identity(of: root) { return identity }
         let draft = "\(RepositoryMarker.name)-\(attempt.job)"

@@ -29,7 +29,7 @@ enum SmallDocument {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted]
         do { return Array(try encoder.encode(value)) + [UInt8(ascii: "\n")] } catch {
-            throw .other("The agent could not write its note about a new file (\(error)). Report this as a bug in ovm.")
+            throw .other("The agent could not convert storage metadata to JSON (\(error)). Report this as a bug in ovm.")
         }
     }
 

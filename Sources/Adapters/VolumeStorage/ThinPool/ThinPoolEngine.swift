@@ -56,8 +56,8 @@ struct ThinPoolEngine: StorageEngine {
         guard let pool = try thinPool(), identity(of: pool) == place.identity else {
             throw .other(
                 """
-                The server that ran the task cannot find the repository (thin pool \(place.location)). `ovm storage ls` shows \
-                which servers have access. On the servers without access, check the thin pool with `lvs`.
+                \(SystemText.thisServer) cannot find the repository (thin pool \(place.location)). \
+                Check the thin pool with `lvs` on that server.
                 """)
         }
         return pool
@@ -74,7 +74,7 @@ struct ThinPoolEngine: StorageEngine {
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
         guard let pool = try thinPool() else {
             throw .other(
-                "The server that ran the task has no thin pool \(place.location). "
+                "\(SystemText.thisServer) has no thin pool \(place.location). "
                     + "Create it with `lvcreate --type thin-pool`, then try again.")
         }
         if let identity = identity(of: pool) { return identity }

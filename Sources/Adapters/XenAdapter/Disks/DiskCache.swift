@@ -15,7 +15,7 @@ package enum DiskCache {
     ///   - blockDevices: the kernel's folder of block devices.
     package static func sync(_ path: String, blockDevices: String = "/sys/block") throws(DiskFailure) {
         guard let real = realpath(path, nil) else {
-            guard isGone(errno) else { throw DiskFailure("find \(path)", errno) }
+            guard isGone(errno) else { throw DiskFailure("access \(path)", errno) }
             return
         }
         defer { free(real) }

@@ -25,7 +25,7 @@ package struct ReleasedStorage: Sendable {
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is not a regular file. Users may attach only regular files.",
+                    cause: "The disk \(path) is not a regular file. Only regular files can be attached from this folder.",
                     cure: "If you need a device, ask an administrator to attach it by its path in /dev.")
             }
         }

@@ -36,7 +36,7 @@ package struct XenStart: Sendable {
     private static func passingCause(of error: any Error) -> String? {
         switch error {
         case let error as XenUnavailable: error.mayPass ? error.cause : nil
-        case HypervisorError.unreachable(let reason): reason
+        case HypervisorError.unreachable(let reason, _): reason
         default: nil
         }
     }

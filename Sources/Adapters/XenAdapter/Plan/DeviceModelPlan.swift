@@ -19,7 +19,7 @@ package struct DeviceModelPlan: Hashable, Sendable {
             "disk", element: index,
             """
             The device model (QEMU) runs as root, without restrictions, because the disk \(disks[index].device) uses the backend qdisk, \
-            which needs root. A disk needs qdisk if it is shared, on the network, or not in the raw format.
+            which needs root. A disk needs qdisk if it is on the network, is shared, or is not in the raw format.
             """)
     }
 }

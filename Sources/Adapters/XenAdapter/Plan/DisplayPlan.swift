@@ -73,7 +73,7 @@ package struct DisplayPlan: Hashable, Sendable {
             guard !value.isEmpty else { continue }
             if !set(word, value) {
                 let shown = ForeignText.shown(word, longest: 40)
-                keys.warn("vfb", element: index, "The parameter `\(shown)` in `vfb` is ignored. Check its spelling and its value.")
+                keys.warn("vfb", element: index, "The parameter `\(shown)` in `vfb` is ignored. Its name or its value is not supported.")
             }
         }
     }

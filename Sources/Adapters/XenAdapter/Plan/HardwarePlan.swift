@@ -105,7 +105,9 @@ package struct HardwarePlan: Hashable, Sendable {
             return screens.framebuffers.first ?? screens.top
         }
         if !screens.framebuffers.isEmpty {
-            keys.warn("vfb", "The key `vfb` is ignored. An hvm machine has one screen, and `vnc` or a related key already sets it up.")
+            keys.warn(
+                "vfb",
+                "The key `vfb` is ignored, because an hvm machine has only one screen. `sdl` or a `vnc*` key already defines that screen.")
         }
         return screens.top
     }

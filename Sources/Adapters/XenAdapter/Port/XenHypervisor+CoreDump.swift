@@ -45,7 +45,7 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
-            let tooEarly = "The guest is still running. ovm dumps memory only after a crash or a shutdown."
+            let tooEarly = "ovm dumps memory only after a crash or a shutdown, but the guest is still running."
             throw XenFailure(what, reason: info.dying ? "The dump was interrupted, because the domain was destroyed." : tooEarly)
         }
         return info.current_memkb * 1_024

@@ -26,7 +26,7 @@ extension XenHypervisor {
                 do throws(FileFailure) { return try file.syncName() } catch { throw XenFailure(what, reason: error.reason) }
             }
             try unsuspend(domain, what, context)
-            throw XenFailure(what, reason: "The agent stopped during the suspend. The guest is running again. Repeat the suspend.")
+            throw XenFailure(what, reason: "The agent's process ended during the suspend. The guest is running again. Repeat the suspend.")
         }
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)
@@ -88,12 +88,12 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "is missing."
-                : "cannot be opened: \(String(cString: strerror(errno))). Fix that, then resume again."
+                ? "is missing. If you cannot recover the image"
+                : "cannot be opened: \(String(cString: strerror(errno))). Fix that, then resume the machine. If you cannot fix it"
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause) If you cannot recover the image, run \
+                    The memory image \(file.path) \(cause), run \
                     `ovm vm stop \(image.machineName) --force`, then start the machine. The guest will then lose its unsaved data.
                     """)
         }

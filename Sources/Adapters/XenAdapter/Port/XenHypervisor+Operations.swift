@@ -31,7 +31,7 @@ extension XenHypervisor {
         case .removeImage(let image):
             // The pool's event already names the failed action, so only the reason is reported.
             do throws(FileFailure) { try ImageFile(image, own: imageFolder).remove() } catch { return .failed(cause: error.reason) }
-        case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "The two servers are not connected.")
+        case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "The migration has no connection to the other server.")
         case .dumpCore(let domain): return .dumped(path: try dumpCore(of: domain, operation.words, context))
         }
         return .done
@@ -42,7 +42,7 @@ extension XenHypervisor {
     /// - Returns: the domain's UUID.
     @discardableResult
     func requireOwnership(of domain: UInt32, _ what: String, _ context: XenContext) throws(XenFailure) -> UniqueIdentifier {
-        guard domain != 0 else { throw XenFailure(what, reason: "It is Domain-0, which ovm never changes.") }
+        guard domain != 0 else { throw XenFailure(what, reason: "The request named Domain-0. Report this as a bug in ovm.") }
         var info = libxl_dominfo()
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         let uuid = Self.uuid(of: info)
@@ -141,8 +141,8 @@ extension XenHypervisor {
     private func topology(_ context: XenContext) throws(XenRefusal) -> XenTopology {
         do throws(XenFailure) { return try context.topology() } catch {
             throw XenRefusal(
-                cause: "Xen did not report the server's CPUs. \(error.reason)",
-                cure: "Try again. If that fails, remove `cpus` and `cpus_soft` with `ovm vm edit`.")
+                cause: "CPU pinning needs a list of the server's CPUs, but Xen did not return one. \(error.reason)",
+                cure: "Try again. If that fails, remove the pinning (`cpus` and `cpus_soft`) with `ovm vm edit`.")
         }
     }
 

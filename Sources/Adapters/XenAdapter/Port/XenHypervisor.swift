@@ -45,6 +45,8 @@ package final class XenHypervisor: HypervisorPort {
     private static let storagePatience = Duration.seconds(5)
     /// The interval at which a call that is still running is logged.
     static let slowness = Duration.seconds(30)
+    /// The advice after a query has failed or is stuck in libxl.
+    fileprivate static let checkXen = "Check whether `xl list` works on the server."
 
     /// Loads Xen's libraries and checks that Xen answers. Blocks until then.
     ///
@@ -156,7 +158,7 @@ package final class XenHypervisor: HypervisorPort {
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut, .cancelled:
-                return .failed(cause: "The agent gave up waiting for Xen to \(what). Xen may still do so later.")
+                return .failed(cause: "The agent gave up its request to \(what). Xen may still carry out the request.")
             }
         }
     }
@@ -174,25 +176,27 @@ package final class XenHypervisor: HypervisorPort {
                 do throws(XenFailure) { return .success(try work(XenContext(self.library))) } catch { return .failure(error) }
             }
         } catch {
-            throw .unreachable(reason: error.reason(what))
+            throw error.hypervisorError(what)
         }
         do throws(XenFailure) { return try result.get() } catch {
-            throw .unreachable(reason: "The agent could not \(error.action). \(error.reason)")
+            let advice: String? = error.code == nil ? nil : Self.checkXen
+            throw .unreachable(reason: "The agent could not \(error.action). \(error.reason)", advice: advice)
         }
     }
 
     private func warn(_ what: String) -> @Sendable (Duration) -> Void {
         let log = log
-        return { passed in log.warning("The request to \(what) has not finished after \(passed.components.seconds) s.") }
+        return { passed in log.warning("After \(passed.components.seconds) s, the agent is still trying to \(what).") }
     }
 }
 
 extension CallEnd {
-    fileprivate func reason(_ what: String) -> String {
+    fileprivate func hypervisorError(_ what: String) -> HypervisorError {
         switch self {
-        case .refused: "The agent cannot \(what), because earlier calls to Xen are stuck."
-        case .timedOut: "Xen took too long to \(what)."
-        case .cancelled: "The request to \(what) was cancelled before Xen answered."
+        case .refused:
+            .unreachable(reason: "The agent cannot \(what), because earlier calls to Xen are stuck.", advice: XenHypervisor.checkXen)
+        case .timedOut: .unreachable(reason: "Xen took too long to \(what).", advice: XenHypervisor.checkXen)
+        case .cancelled: .unreachable(reason: "The agent cancelled its request to \(what).")
         }
     }
 }

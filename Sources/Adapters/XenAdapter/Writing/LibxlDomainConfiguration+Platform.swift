@@ -53,8 +53,8 @@ extension LibxlDomainConfiguration {
         for line in lines where parse(&pointer.pointee.b_info.cpuid, line) != 0 {
             // xl only prints a message here and starts the domain with the wrong features. Such a domain may not run on other servers.
             throw XenRefusal(
-                cause: "Xen does not understand the value \(ForeignText.shown(line, longest: 80)) of `cpuid`.",
-                cure: "Write a value as xl.cfg(5) describes it, for example \"host,tm=0\".")
+                cause: "Xen does not understand \"\(ForeignText.shown(line, longest: 80))\" in the key `cpuid`.",
+                cure: "Correct the value. A valid example is \"host,tm=0\", and xl.cfg(5) describes the syntax.")
         }
     }
 

@@ -106,7 +106,9 @@ extension DiskSpecificationReader {
     mutating func setBackendType(_ value: Substring) throws(DomainConfigurationError) {
         guard let type = DiskConfiguration.BackendType(rawValue: String(value)) else {
             if value.isEmpty { return }
-            throw refusal(cause: "The backend type \(DisplayText.quoted(value)) is unknown.", cure: "Write phy, qdisk, standalone or tap.")
+            throw refusal(
+                cause: "The disk parameter `backendtype` cannot be \(DisplayText.quoted(value)).",
+                cure: "Write phy, qdisk, standalone or tap.")
         }
         if given.contains(.backendType) && disk.backendType != type { throw refuseSecond("backendtype", value) }
         given.insert(.backendType)

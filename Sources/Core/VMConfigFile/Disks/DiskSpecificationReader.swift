@@ -179,7 +179,7 @@ extension DiskSpecificationReader {
             } else if !isIgnored, Self.isName(prefix), after.utf8.first == UInt8(ascii: "/") {
                 throw refusal(
                     cause: "The disk prefix \(DisplayText.quoted(prefix)) is unknown.",
-                    cure: "Write the disk without a prefix, as in format=FORMAT,vdev=xvda,target=PATH.")
+                    cure: "Write the disk as format=FORMAT,vdev=xvda,target=PATH. FORMAT is raw, qcow, qcow2, vhd or qed.")
             } else if !isIgnored {
                 break
             }
@@ -198,7 +198,8 @@ extension DiskSpecificationReader {
             throw refusal(cause: "The disk's path contains a control character.", cure: "Remove that character.")
         }
         if disk.target.isEmpty && !disk.isCDROM {
-            note("The disk \(disk.virtualDevice) has no target, so ovm assumes an empty CD drive. Write devtype=cdrom, or add a target.")
+            let advice = "If that is right, write devtype=cdrom. Otherwise add target=PATH."
+            note("The disk \(disk.virtualDevice) has no path, so ovm assumes an empty CD drive. \(advice)")
             disk.isCDROM = true
         }
         guard disk.isCDROM, disk.access != .read else { return }

@@ -100,8 +100,8 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
             throw DeviceEditRefusal(
-                kind: .malformed, cause: "That device would make the vm.cfg too large or invalid.",
-                cure: "Detach unused devices, or shorten the vm.cfg with `ovm vm edit`.")
+                kind: .malformed, cause: "This change would make the vm.cfg invalid. \(error.cause)",
+                cure: "Change the device's values, or edit the vm.cfg with `ovm vm edit`.")
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
             throw DeviceEditRefusal(

@@ -51,13 +51,15 @@ extension DomainInterpreter {
             warnings.add("The key `\(key)` should be a list. Its value is read as a list with one element.", at: entry.value.position)
             return [entry.value]
         case .number, .numeral, .boolean, .nothing:
-            throw refuseElement(entry.value, of: key, example: "\(key) = [ '...', '...' ]")
+            throw refusal(
+                at: entry.value.position, cause: "The value of `\(key)` must be a list, not \(Self.shape(of: entry.value)).",
+                cure: "Write \(key) = [ '...', '...' ].")
         }
     }
 
     private func refuseElement(_ element: ConfigurationValue, of key: String, example: String) -> DomainConfigurationError {
         refusal(
-            at: element.position, cause: "The key `\(key)` cannot contain \(Self.shape(of: element)).",
-            cure: "Write strings, as in \(example).")
+            at: element.position, cause: "Each entry of `\(key)` must be a string, not \(Self.shape(of: element)).",
+            cure: "Write the entry as \(example).")
     }
 }

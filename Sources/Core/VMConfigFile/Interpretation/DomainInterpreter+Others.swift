@@ -10,7 +10,7 @@ extension DomainInterpreter {
                 continue
             }
             if Self.hasNothing(entry.value) {
-                warnings.add("The value None in `\(entry.key)` is read as an empty string.", at: entry.value.position)
+                warnings.add("The key `\(entry.key)` contains `None`, which ovm reads as an empty string.", at: entry.value.position)
             }
             if Self.hasDictionary(entry.value) {
                 warnings.add(
@@ -65,11 +65,12 @@ extension DomainInterpreter {
         } else {
             numeral = Self.numeral(of: entry.value)
         }
+        let expected = range == 0...1 ? "0 or 1" : "a number from \(range.lowerBound) to \(range.upperBound)"
         guard case .integer(let number, _) = numeral else {
-            warnShape(entry, "a number from \(range.lowerBound) to \(range.upperBound)")
+            warnShape(entry, expected)
             return nil
         }
-        if !range.contains(number) { warnShape(entry, "a number from \(range.lowerBound) to \(range.upperBound)") }
+        if !range.contains(number) { warnShape(entry, expected) }
         return number < 0 ? .text(String(number)) : .number(number)
     }
 

@@ -34,7 +34,7 @@ extension DomainInterpreter {
             warnings.add(
                 """
                 A domain of type \(domainType.rawValue) can have up to \(ConfigurationLimits.hardwareVirtualCPUs) virtual CPUs, \
-                not \(highest.value).
+                not \(highest.value). Reduce the number.
                 """,
                 at: highest.position)
         }
@@ -81,8 +81,8 @@ extension DomainInterpreter {
     private static func deed(insteadOf action: DomainAction) -> String? {
         switch action {
         case .destroy, .restart, .preserve, .coredumpDestroy, .coredumpRestart: nil
-        case .renameRestart: "Instead, the pool restarts the machine without keeping the old domain"
-        case .softReset: "Instead, the pool restarts the machine"
+        case .renameRestart: "For this event, the pool restarts the machine without keeping the old domain"
+        case .softReset: "For this event, the pool restarts the machine"
         }
     }
 }

@@ -89,8 +89,8 @@ struct OracleRepositoryReader {
             return report(
                 path,
                 """
-                \(path) has the same UUID as \(other). One of them is probably a copy. \
-                Delete the `uuid` line in the copy, then adopt the repository again.
+                \(path) has the same UUID as \(other)/vm.cfg. One file is probably a copy. \
+                Find out which one, and delete its `uuid` line. Then adopt the repository again.
                 """)
         }
         let known = kind == .seeds ? template(with: settings.disks) : present.machines[uuid]
@@ -154,7 +154,7 @@ struct OracleRepositoryReader {
                 path,
                 """
                 \(path) has the format \(disk.format.rawValue), so the pool cannot resize or clone it. \(machine) can still use the \
-                file. To convert the file, run `ovm disk import`, then attach the new disk instead.
+                file. To get a raw copy, run `ovm disk import`. Then attach the copy instead of the file.
                 """)
             return nil
         }

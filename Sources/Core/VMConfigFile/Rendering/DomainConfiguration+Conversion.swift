@@ -42,7 +42,7 @@ extension DomainConfiguration {
         return lost.map { assignment in
             ConfigurationWarning(
                 line: assignment.position.line, column: assignment.position.column,
-                message: "xl cannot read the key `\(assignment.key)`, so it is written as a comment.")
+                message: "xl cannot read the key `\(assignment.key)`, so the converted file has the key only as a comment.")
         } + sharedDisks
     }
 
@@ -53,8 +53,8 @@ extension DomainConfiguration {
             return ConfigurationWarning(
                 line: position.line, column: position.column,
                 message: """
-                    The disk \(disk.virtualDevice) is shared. xl does not support the access mode \(disk.access.rawValue), so the \
-                    converted file uses \(plain.rawValue).
+                    The disk \(disk.virtualDevice) has the access mode \(disk.access.rawValue) (shared), which xl does not support. The \
+                    converted file uses \(plain.rawValue), which does not mark the disk as shared.
                     """)
         }
     }

@@ -32,7 +32,7 @@ extension ConfigurationParser {
                 hasComma = true
             } else if !scanner.isAt(end) {
                 try refuseUnclosed(openedAt: opening)
-                throw refuseAfterValue(cure: "A list before it is still open. Add the missing comma, or close the list with \"\(end)\".")
+                throw refuseAfterValue(cure: "Add the missing comma, or the \"\(end)\" that closes the list from line \(opening.line).")
             }
         }
     }
@@ -51,7 +51,7 @@ extension ConfigurationParser {
             scanner.skipBlanks(acrossLines: true)
             if !scanner.skip(",") && !scanner.isAt("}") {
                 try refuseUnclosed(openedAt: position)
-                throw refuseAfterValue(cure: "Put a comma between the entries, or add the closing \"}\".")
+                throw refuseAfterValue(cure: "Add the missing comma, or the \"}\" that closes the dictionary from line \(position.line).")
             }
         }
     }
@@ -68,7 +68,7 @@ extension ConfigurationParser {
         scanner.skipBlanks(acrossLines: true)
         guard scanner.skip(":") else {
             try refuseUnclosed(openedAt: opening)
-            throw refuseAfterValue(cure: "Put a colon between the key and its value.")
+            throw refuseAfterValue(cure: "Inside { }, put a colon between a key and its value.")
         }
         scanner.skipBlanks(acrossLines: true)
         try refuseUnclosed(openedAt: opening)

@@ -82,7 +82,7 @@ extension ConfigurationParser {
         let word = copy.take(while: TextScanner.isWordPart)
         let shown = String(word.prefix(ConfigurationLimits.quotedScalars))
         if ["if", "for", "and", "or", "in", "is", "not"].contains(word) {
-            return refuse(code: "the operator \"\(shown)\"", at: scanner.position)
+            return refuse(code: "the Python keyword `\(shown)`", at: scanner.position)
         }
         return refusal(at: scanner.position, cause: "The word \"\(shown)\" is not allowed after a value.", cure: cure)
     }

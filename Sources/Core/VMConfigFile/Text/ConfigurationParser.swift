@@ -67,7 +67,7 @@ struct ConfigurationParser {
     mutating func parseValue(depth: Int, isBracketed: Bool) throws(DomainConfigurationError) -> ConfigurationValue {
         let position = scanner.position
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else {
-            throw refuseUnexpected(cure: Self.literalCure)
+            throw refuseUnexpected(cure: "Add the missing value: a number, a list or a quoted string.")
         }
         if stringPrefixLength() != nil { return try parseStrings(isBracketed: isBracketed) }
         switch byte {

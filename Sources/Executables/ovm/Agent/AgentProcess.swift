@@ -141,13 +141,12 @@ struct AgentProcess {
     private func record(_ history: UsageHistory, _ hypervisor: any HypervisorPort) async {
         await history.keepRecording(
             clock: SystemClock(), usage: { () async throws(HypervisorError) in try await hypervisor.usage() },
-            report: { cause in log.error("The load of the virtual machines cannot be recorded. \(cause)") })
+            report: { cause in log.error("The agent cannot record the resource usage of the virtual machines. \(cause)") })
     }
 
     private func countRuns() async {
         await RunCounter(of: directory).keepCounting { error in
-            log.error(
-                "The agent cannot update the run counter, which is a safeguard against old copies of the data directory. \(error.message)")
+            log.error("The run counter, which detects old copies of the data directory, was not updated. \(error.message)")
         }
     }
 

@@ -9,7 +9,7 @@ struct Attempts {
     private let deadline: ContinuousClock.Instant
     /// The errors of the servers in this round, in order.
     private var causes: [String] = []
-    /// The number of servers in this round whose certificates were refused.
+    /// The number of servers in this round that this client does not trust.
     private var untrusted = 0
     /// The servers that found no master in this round, in order.
     private(set) var masterless: [NetworkAddress] = []
@@ -78,7 +78,7 @@ struct Attempts {
             doubt = told
         case .tooLarge(let limit):
             let cause = "The answer of \(address) is longer than \(limit) bytes."
-            throw isReading ? .badAnswer(cause: cause) : .outcomeUnknown(cause: cause)
+            throw isReading ? .badAnswer(cause: cause, cure: nil) : .outcomeUnknown(cause: cause)
         case .cancelled:
             throw .cancelled
         }
@@ -104,8 +104,8 @@ struct Attempts {
     private var verdict: ClientError {
         if let doubt, !isReading { return .outcomeUnknown(cause: doubt) }
         if let limit { return .problem(limit) }
-        guard !causes.isEmpty else { return .unreachable(cause: "The list of servers in the pool file is empty.") }
-        // A server that shows a certificate has a running agent, so the advice to start agents would not help.
+        guard !causes.isEmpty else { return .unreachable(cause: "The list of servers in the pool file is empty.", cure: nil) }
+        // Starting an agent does not help if this client does not trust its server.
         return .unreachable(cause: causes.joined(separator: "\n"), cure: untrusted == causes.count ? nil : ClientError.cureOfNoMaster)
     }
 

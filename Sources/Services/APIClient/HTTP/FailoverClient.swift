@@ -81,7 +81,7 @@ package actor FailoverClient {
                     if takesOtherToken(after: error) { return try await send(request) }
                     throw error
                 } catch {
-                    throw .badAnswer(cause: "The answer of \(address) cannot be used (\(error)).")
+                    throw ClientError.unexpected(error, in: "The request to \(address)")
                 }
             }
             if let answer = try await readOlderState(request, of: attempts.masterless) { return answer }
@@ -109,7 +109,7 @@ package actor FailoverClient {
                     if takesOtherToken(after: error) { return try await open(request) }
                     throw error
                 } catch {
-                    throw .badAnswer(cause: "The answer of \(address) cannot be used (\(error)).")
+                    throw ClientError.unexpected(error, in: "The request to \(address)")
                 }
             }
             if let opened = try await openOlderState(request, of: attempts.masterless) { return opened }
@@ -150,7 +150,7 @@ package actor FailoverClient {
 
     /// Returns the TLS context that identifies the server at this address.
     func context(for address: NetworkAddress) throws(AttemptFailure) -> TLSContext {
-        guard let context = servers.context(for: address) else { throw .notSent(cause: "the server is no longer in the pool") }
+        guard let context = servers.context(for: address) else { throw .untrusted(cause: "the server is no longer in the pool") }
         return context
     }
 

@@ -36,7 +36,7 @@ package enum MachineText {
         list.add("status", status: status(of: machine))
         list.add("cause", machine.cause)
         if machine.obstacle != machine.cause { list.add("not started yet", machine.obstacle) }
-        if machine.locked { list.add("locked", "cannot be stopped, changed or deleted until `ovm vm unlock \(machine.name)`") }
+        if machine.locked { list.add("locked", "cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`") }
         list.add("wanted", machine.intent)
         list.add("owner", machine.owner)
         list.add("group", machine.group)

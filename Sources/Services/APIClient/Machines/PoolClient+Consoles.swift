@@ -57,7 +57,7 @@ extension FailoverClient {
                     if takesOtherToken(after: error) { return try await openSocket(path, reason: reason) }
                     throw error
                 } catch {
-                    throw .badAnswer(cause: "The answer of \(address) cannot be used (\(error)).")
+                    throw ClientError.unexpected(error, in: "The request to \(address)")
                 }
             }
             try await attempts.pauseOrGiveUp()

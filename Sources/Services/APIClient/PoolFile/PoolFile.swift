@@ -109,7 +109,7 @@ package struct PoolFile: Codable, Hashable, Sendable {
             guard case .fileFailed(_, _, let errno) = error else { throw PoolFileError(error, path: path) }
             throw .unwritable(path: path, cause: String(cString: strerror(errno)))
         } catch {
-            throw .malformed(path: path, cause: "it cannot be encoded as JSON")
+            throw .unencodable(path: path)
         }
     }
 
@@ -149,7 +149,7 @@ package struct PoolFile: Codable, Hashable, Sendable {
             return "a token in the file is empty, too long or has invalid characters"
         }
         for server in servers where NetworkAddress(server.query) == nil {
-            return "the key `query` of a server must be an address of the form HOST:PORT"
+            return "each field `query` in the list `servers` must be an address of the form HOST:PORT"
         }
         for server in servers where SHA256Digest(hexadecimal: server.key) == nil {
             return "each field `key` in the list `servers` must be 64 hexadecimal digits"

@@ -10,6 +10,8 @@ package enum PoolFileError: Error, Hashable, Sendable {
     case unreadable(path: String, cause: String)
     /// The file cannot be written.
     case unwritable(path: String, cause: String)
+    /// The new contents of `path` cannot be encoded. The file is unchanged.
+    case unencodable(path: String)
     /// `path` already exists, and a new pool file would replace it.
     case exists(path: String)
     /// `path` has no credential.
@@ -40,6 +42,8 @@ package enum PoolFileError: Error, Hashable, Sendable {
         case .unwritable(let path, let cause):
             SentenceText.of("The pool file \(path) cannot be written", cause: cause)
                 + " Run this command as a user who can write the file, or choose another file."
+        case .unencodable(let path):
+            "The pool file \(path) was not written, because its new contents cannot be encoded as JSON. \(ClientError.cureOfBug)"
         case .exists(let path):
             "\(path) already exists. Choose another file name, or delete this file first."
         case .loggedOut(let path):

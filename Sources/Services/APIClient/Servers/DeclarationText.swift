@@ -27,8 +27,10 @@ package enum DeclarationText {
     /// - Parameter lastSign: the newest event of a kind in ``signsOfLife``. Nil if the pool's history has none.
     package static func facts(about server: ServerDocument, lastSign: EventDocument?) -> String {
         let name = TextTable.printable(server.name)
+        // The message of a loss would only repeat that the server is silent.
+        let detail = lastSign.map { $0.kind == "server-lost" ? "" : " \(TextTable.printable($0.message))" } ?? ""
         var lines = [
-            lastSign.map { "Server \(name) has been silent since \(QuantityText.time($0.time)). \(TextTable.printable($0.message))" }
+            lastSign.map { "Server \(name) has been silent since \(QuantityText.time($0.time)).\(detail)" }
                 ?? "The time of the last contact with server \(name) is unknown."
         ]
         if server.status == "blocked" {
@@ -39,8 +41,8 @@ package enum DeclarationText {
         if server.machineCount == 0 {
             lines.append("The pool has no virtual machines on server \(name).")
         } else {
-            lines.append("After the declaration, these virtual machines can start on other servers: \(machines(of: server)).")
-            lines.append("The pool starts the ones that were running.")
+            lines.append("If you declare the server dead, these virtual machines can start on other servers: \(machines(of: server)).")
+            lines.append("The pool then starts the ones that were running.")
             lines.append("If server \(name) is still on, a virtual machine could run on two servers at once and corrupt its disks.")
         }
         return lines.joined(separator: "\n") + "\n"

@@ -27,7 +27,7 @@ package enum ServerText {
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
         list.add("to do", server.obstacle)
         if let time = server.facts?.slowWriteMilliseconds {
-            list.add("to do", "Move the agent's data directory to a faster disk. A write takes \(time) ms, which delays a failover.")
+            list.add("to do", "A disk write takes \(time) ms, which delays a failover. Move the agent's data directory to a faster disk.")
         }
         list.add("roles", server.roles.joined(separator: ", "))
         list.add("addresses", "peers \(server.peerAddress), query \(server.queryAddress)")
@@ -41,12 +41,13 @@ package enum ServerText {
         if let hardware = server.hardware { list.add("hardware", hardware) }
         list.add("virtual machines", String(server.machineCount))
         for machine in server.machines ?? [] {
-            list.add("", "\(machine.name), \(machine.status)" + (machine.obstacle.map { ", fits on no other server. \($0)" } ?? ""))
+            list.add("", "\(machine.name), \(machine.status)" + (machine.obstacle.map { ". No other server can run it. \($0)" } ?? ""))
         }
         list.add("unmanaged domains", (server.strays ?? []).map { "\($0.machine), domain \($0.domain): not started by the pool" })
         list.add("free", text(of: server.free))
         if let missing = server.overcommittedMiB {
-            list.add("overcommitted", "\(QuantityText.memory(mebibytes: missing)) more reserved than available; no machine can start")
+            let excess = QuantityText.memory(mebibytes: missing)
+            list.add("overcommitted", "the reserved memory exceeds the capacity by \(excess); no virtual machine can start on this server")
         }
         list.add("capacity", text(of: server.capacity))
         if let facts = server.facts { add(facts, to: &list) }
@@ -79,7 +80,8 @@ package enum ServerText {
         var table = TextTable([.init("STILL THERE"), .init("STATUS", isStatus: true), .init("ELSEWHERE")])
         if let cure = server.obstacle {
             for machine in machines { table.add([machine.name, machine.status, "not before the server is back or declared dead"]) }
-            let text = "\(name) is in maintenance, but it is \(server.status), so its virtual machines cannot move. \(cure)"
+            let status = server.status == "dead" ? "declared dead" : server.status
+            let text = "\(name) is in maintenance, but it is \(status), so its virtual machines cannot move. \(cure)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
         for machine in machines { table.add([machine.name, machine.status, machine.obstacle ?? "fits"]) }

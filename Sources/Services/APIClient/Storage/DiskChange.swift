@@ -58,7 +58,7 @@ extension PoolClient {
         return DiskChange(
             changed: changed,
             note: """
-                Without a disk on \(found.device), the guest might not boot. To attach the same disk again, run \
+                Without a disk on \(found.device), the guest might not boot. To attach the detached disk again, run \
                 `ovm vm disk attach \(machine) '\(found.text(named: name))'`.
                 """)
     }

@@ -21,7 +21,7 @@ extension PoolClient {
     private static func reason(for volume: VolumeDocument) -> String {
         if !volume.machines.isEmpty { return "also used by \(volume.machines.joined(separator: ", "))" }
         if let template = volume.template { return "template \"\(template)\" uses it" }
-        return "it is still in use, or you may not delete it" + (volume.owner.map { "; its owner is \($0)" } ?? "")
+        return "it is still in use, or you have no permission to delete it" + (volume.owner.map { "; its owner is \($0)" } ?? "")
     }
 
     /// The message after a virtual machine was deleted with its disks, which names the disks that stay.

@@ -90,7 +90,7 @@ package actor OutgoingFile {
                 piece = piece.isEmpty ? more : piece + more
             }
         } catch {
-            throw .badRequest(cause: "\(path) cannot be read: \(Self.reason(of: error)) Fix the cause, then repeat the command.")
+            throw .badRequest(cause: "\(path) cannot be read: \(Self.reason(of: error))")
         }
         guard piece.count == count else {
             throw .badRequest(
@@ -100,6 +100,10 @@ package actor OutgoingFile {
     }
 
     private static func reason(of error: any Error) -> String {
-        (error as NSError).localizedFailureReason ?? error.localizedDescription
+        // Foundation's own text often only repeats that the file cannot be read.
+        if let underlying = (error as NSError).userInfo[NSUnderlyingErrorKey] as? NSError, underlying.domain == NSPOSIXErrorDomain {
+            return String(cString: strerror(Int32(clamping: underlying.code))) + "."
+        }
+        return (error as NSError).localizedFailureReason ?? error.localizedDescription
     }
 }

@@ -164,13 +164,15 @@ package struct VolumeUpload: Sendable {
         switch error {
         case let pause as UploadPause: return pause.cause
         case AttemptFailure.cancelled: throw .cancelled
+        case is CancellationError: throw .cancelled
+        case AttemptFailure.tooLarge(let limit): return "The server's answer is longer than \(limit) bytes."
         case let failure as AttemptFailure:
             return SentenceText.of("The connection to the server failed", cause: ConnectionFailureText.text(of: failure))
         case let error as ClientError where error.meansNothingDone: return "No Server Pool Master can be reached."
         case ClientError.problem(let problem) where problem.kind == .notFound:
             throw .taskFailed(cause: "Somebody cancelled the upload or deleted the unfinished file. Repeat the command to begin again.")
         case let error as ClientError: throw error
-        default: throw .badAnswer(cause: "The upload failed (\(error)).")
+        default: throw ClientError.unexpected(error, in: "The upload")
         }
     }
 }

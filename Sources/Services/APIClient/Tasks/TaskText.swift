@@ -53,7 +53,7 @@ package enum TaskText {
 
     /// The message after Ctrl-C for a command that starts tasks for many virtual machines and waits for them.
     package static let farewellToMany =
-        "No new tasks start, but the running ones continue. Wait for them with `ovm task watch`. " + cancelling
+        "This command starts no more tasks. The running tasks continue. Wait for them with `ovm task watch`. " + cancelling
 
     private static let cancelling = "`ovm task ls` lists them, and `ovm task cancel NUMBER` cancels one."
 

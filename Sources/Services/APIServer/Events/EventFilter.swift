@@ -31,9 +31,8 @@ struct EventFilter: Sendable {
 
     /// - Throws: a refusal of the first invalid value.
     init(_ request: APIRequest) throws(APIRefusal) {
-        object = try Self.kindAndName("object", Self.objectKinds, like: "`KIND/NAME` (such as vm/web01), `KIND/` or `NAME`", in: request)
-        principal = try Self.kindAndName(
-            "principal", Self.principalKinds, like: "`KIND/NAME` (such as operator/admin), `KIND/` or `NAME`", in: request)
+        object = try Self.kindAndName("object", Self.objectKinds, like: "vm/web01", in: request)
+        principal = try Self.kindAndName("principal", Self.principalKinds, like: "operator/admin", in: request)
         kinds = try Self.kinds(in: request)
         from = try Self.time("from", in: request)
         to = try Self.time("to", in: request)
@@ -88,12 +87,15 @@ struct EventFilter: Sendable {
     }
 
     private static func kindAndName(
-        _ name: String, _ kinds: [String], like examples: String, in request: APIRequest
+        _ name: String, _ kinds: [String], like example: String, in request: APIRequest
     ) throws(APIRefusal) -> KindAndName? {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
         guard read.kind != nil || read.name != nil, read.kind.map(kinds.contains) ?? true else {
-            throw .badValue(name, text, expected: "\(examples). KIND is one of \(kinds.joined(separator: ", "))")
+            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "has neither a kind nor a name"
+            throw APIRefusal(
+                .badRequest, cause: "The event filter \(APIRefusal.shown(text)) \(fault).",
+                cure: "Use a name alone, or KIND/NAME, such as \(example). The kinds are: \(kinds.joined(separator: ", ")).")
         }
         return read
     }

@@ -48,7 +48,7 @@ extension PoolState {
             guard number > 0, let server = servers[ServerID(number)], !server.isRemoved, server.key == key else {
                 throw APIRefusal(
                     .unauthenticated,
-                    cause: "You identified yourself with the certificate of a server that is not in this pool.",
+                    cause: "Your client certificate belongs to a server that is not in this pool.",
                     cure: "Join that server to the pool again, or log in with an account: `ovm login`.")
             }
             return .server(server.id)

@@ -118,7 +118,7 @@ struct UsagePeriod: Hashable, Sendable {
     ) throws(APIRefusal) -> Int64? {
         guard let text = request.query[name] else { return nil }
         guard text.hasSuffix("s"), let seconds = Int64(text.dropLast()), range.contains(seconds) else {
-            throw .badField(name, text, expected: "\(range.lowerBound)s to \(range.upperBound)s")
+            throw .badField(name, text, expected: "a time in seconds, from \(range.lowerBound)s to \(range.upperBound)s")
         }
         return seconds
     }

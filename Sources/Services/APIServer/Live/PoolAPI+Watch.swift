@@ -32,7 +32,7 @@ extension PoolAPI {
             + APIReply.headers(of: read.answer) + Self.headers(ofAge: read.age, .stale)
         // A stream has only a body, so a HEAD request needs no seat.
         guard request.method == "GET" else { return APIReply(status: 200, headers: headers, content: .bytes([])) }
-        let seat = try await keepSeat(among: watchSeats, for: reader.caller, "open streams of changes")
+        let seat = try await keepSeat(among: watchSeats, for: reader.caller, "open connections for live updates")
         let feed = LiveFeed(service: self, request: request, sight: reader.sight, since: since, seat: seat)
         return APIReply(
             status: 200, headers: headers,

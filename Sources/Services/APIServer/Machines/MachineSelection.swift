@@ -21,7 +21,9 @@ struct MachineSelection: Sendable {
             return status
         }
         server = try request.query["server"].map { (text) throws(APIRefusal) in
-            guard let name = ServerName(text) else { throw .badValue("server", text, expected: "a server's name") }
+            guard let name = ServerName(text) else {
+                throw .badValue("server name", text, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
+            }
             return name
         }
     }

@@ -65,7 +65,9 @@ extension PoolAPI {
                 cure: "Shorten the description.")
         }
         guard !text.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
-            throw .badValue("description", text, expected: "one line of text")
+            throw APIRefusal(
+                .badRequest, cause: "The description contains a line break, a tab or another control character.",
+                cure: "Use one line of plain text.")
         }
     }
 

@@ -6,7 +6,9 @@ import PoolStateMachine
 extension PoolAPI {
     func listTags(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let prefix = request.query["prefix"] ?? ""
-        guard prefix.isEmpty || TagKey(prefix) != nil else { throw .badValue("prefix", prefix, expected: "the beginning of a tag's key") }
+        guard prefix.isEmpty || TagKey(prefix) != nil else {
+            throw .badValue("prefix", prefix, expected: "at most 128 characters (A-Z a-z 0-9 . _ / -)")
+        }
         let page = try ListPage(request, expected: "a tag's key") { TagKey($0) }
         return try await answer(request) { state, _ throws(APIRefusal) in
             TagListDocument(try state.machine(atPath: request.parameter("name")), prefix: prefix, page)

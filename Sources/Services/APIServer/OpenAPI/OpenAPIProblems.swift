@@ -167,8 +167,8 @@ enum OpenAPIProblems {
             PoolRefusal(
                 .noServerFits,
                 """
-                No server can take virtual machine web01. \(sentences) Stop other virtual machines, or change the memory, \
-                CPUs, preferred servers or rules of web01.
+                No server can take virtual machine web01. \(sentences) Stop other virtual machines on server alpha, or give web01 less \
+                memory: `ovm vm set web01 --memory SIZE`.
                 """))
         refusal.problem.servers = reasons.map { ServerExplanationDocument(server: $0, refusal: $1) }
         return refusal

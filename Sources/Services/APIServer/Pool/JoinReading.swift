@@ -20,7 +20,7 @@ struct JoinReading: Sendable {
     init(_ document: JoinRequestDocument) throws(APIRefusal) {
         guard let pool = UniqueIdentifier(document.pool) else { throw .badField("pool", document.pool, expected: "the pool's UUID") }
         guard let storage = UniqueIdentifier(document.storage) else {
-            throw .badField("storage", document.storage, expected: "the UUID from the field `storage` of agent.json")
+            throw .badField("storage", document.storage, expected: "a UUID in the 8-4-4-4-12 form")
         }
         guard let name = ServerName(document.name) else {
             throw .badValue("name", document.name, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")

@@ -15,8 +15,9 @@ extension PoolAPI {
         let asked = try Self.index("at", of: request)
         if let asked, let after = page.after, after.index != asked {
             throw APIRefusal(
-                .badRequest, cause: "The cursor in `after` belongs to the state at index \(after.index), but `at` is \(asked).",
-                cure: "Omit `at` when you request the next page.")
+                .badRequest,
+                cause: "The parameter `at` asks for index \(asked), but the previous page was read at index \(after.index).",
+                cure: "Omit the parameter `at` when you request the next page.")
         }
         var base: PoolView?
         if let index = try Self.index("base", of: request) {

@@ -24,6 +24,8 @@ extension PoolAPI {
             if error.problem.kind == .tokenRefused { recordRefusedCredential(request, token: joiner.command.token) }
             throw error
         }
+        // A refusal after the write would leave a member without a certificate, and the token would be used up.
+        do { try CertificateAuthority.check(names: [joiner.queryHost]) } catch { throw Self.noCertificate(error) }
         if isDryRun { return try await checkJoin(joiner) }
         let written = try await write(.join(joiner.command), principal: .joiner(joiner.command.token), for: request, body: body)
         guard case .server(let server) = written.result else {
@@ -41,9 +43,7 @@ extension PoolAPI {
         do {
             certificate = try authority.issueServerCertificate(id: server.number, for: joiner.signingRequest, names: [joiner.queryHost])
         } catch {
-            throw APIRefusal(
-                .badRequest, cause: "The server that received the join request cannot issue a certificate. \(error.message)",
-                cure: "Then run `ovm pool join` again.")
+            throw Self.noCertificate(error)
         }
         let restarts = generation == .first ? nil : generation.number
         let read = try await look(.stale, seenBy: .nothing) { state, _ throws(APIRefusal) in
@@ -59,6 +59,12 @@ extension PoolAPI {
         return .json(
             Answered(read.document, answer: read.answer),
             headers: [APIReply.Header("Cache-Control", "no-store")] + APIReply.headers(of: read.answer))
+    }
+
+    private static func noCertificate(_ error: CertificateError) -> APIRefusal {
+        APIRefusal(
+            .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(error.message)",
+            cure: "Then run `ovm pool join` again.")
     }
 
     /// Checks a join by applying it to a copy of the state, which is then discarded.

@@ -76,7 +76,10 @@ extension PoolAPI {
         try check(texts.count, "A rule can list", 0...PoolLimits.machinesPerRule, "virtual machines")
         var machines: [VirtualMachineName] = []
         for text in texts {
-            guard let machine = VirtualMachineName(text) else { throw .badValue("name", text, expected: "a virtual machine's name") }
+            guard let machine = VirtualMachineName(text) else {
+                throw .badValue(
+                    "virtual machine name", text, expected: "1 to 80 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
+            }
             machines.append(machine)
         }
         return machines

@@ -18,7 +18,8 @@ extension ProcessorFacts {
     init(_ document: ProcessorDocument) throws(APIRefusal) {
         guard let features = ProcessorFeatures(document.features) else {
             throw .badField(
-                "processor.features", document.features, expected: "up to 32 words of 8 hexadecimal digits, separated by colons")
+                "processor.features", document.features,
+                expected: "colons between groups of 8 lower-case hexadecimal digits, such as 1fcbfbff:f7fa3223 (at most 32 groups)")
         }
         var live: [DomainType] = []
         for word in document.liveDomainTypes {

@@ -62,7 +62,7 @@ extension PoolAPI {
         switch written.answer {
         case .outcome(.done, let index): await recordChange(command, by: .root(server), at: index, request)
         case .outcome(.refused(let refusal), _): throw APIRefusal(refusal)
-        case .notTaken(let cause): throw Self.noMaster(cause)
+        case .notTaken(let cause): throw Self.notTaken(cause, written.context)
         case .unknown(let cause): throw Self.outcomeUnknown(cause)
         }
     }

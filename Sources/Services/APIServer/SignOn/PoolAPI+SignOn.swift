@@ -136,7 +136,7 @@ extension APIRefusal {
         case .notConfigured:
             self.init(.providerUnavailable, cause: "This server's single sign-on settings (sso.json) are not valid.", cure: failure.cure)
         case .unavailable, .unsuitable: self.init(.providerUnavailable, cause: failure.cause, cure: failure.cure)
-        case .refused: self.init(.forbidden, cause: failure.cause, cure: failure.cure)
+        case .refused, .mismatched: self.init(.forbidden, cause: failure.cause, cure: failure.cure)
         case .tooMany:
             self.init(.tooMany, cause: failure.cause, cure: failure.cure)
             retryAfterSeconds = 5

@@ -52,8 +52,8 @@ struct AdoptionPlan: Sendable {
         }
         explain(found.problems)
         let advice = """
-            cannot be adopted. It is a link, a device, or a file with an invalid name. If the name is invalid, rename the file. If it is a \
-            link, adopt the repository that contains the link's target.
+            cannot be adopted. It is a link, a device or an unreadable folder, or its name is too long or has control characters. \
+            For a link, adopt the repository that contains the link's target.
             """
         for path in survey.unusable where OracleRepository.contains(path) { leaveOut(path, "\(path) \(advice)") }
         if survey.isCut {

@@ -47,7 +47,7 @@ struct MachineDraft: Sendable {
                     .conflict,
                     cause:
                         "The disk \(disk.virtualDevice) (\(APIRefusal.shown(path))) cannot be copied, because the pool does not manage it.",
-                    cure: "Import the file with `ovm disk import`, and attach the imported disk instead.")
+                    cure: "Import an image of the disk with `ovm disk import`, and attach the imported disk instead.")
             }
             guard original.kind == .disk || original.kind == .templateDisk else { continue }
             home = home ?? original.repository
@@ -93,7 +93,7 @@ struct MachineDraft: Sendable {
             case .new(let size): try attach(try add(.disk, .empty(size), in: try place(for: sum)))
             case .existing(let name):
                 let volume = try state.volume(atPath: name, noun: "disk")
-                guard volume.kind == .disk else { throw Self.wrongKind(volume, expected: "an ordinary disk", list: "ovm disk ls") }
+                guard volume.kind == .disk else { throw Self.wrongKind(volume, expected: "a disk", list: "ovm disk ls") }
                 try attach(state.path(of: volume))
             }
         }
@@ -144,7 +144,7 @@ struct MachineDraft: Sendable {
 
     private static func wrongKind(_ volume: Volume, expected: String, list: String) -> APIRefusal {
         APIRefusal(
-            .badRequest, cause: "The \(volume.nounAndName) is not \(expected).",
+            .badRequest, cause: "The \(volume.nounAndName) cannot be used as \(expected).",
             cure: "Choose \(expected) from `\(list)`.")
     }
 

@@ -109,7 +109,7 @@ extension PoolAPI {
     }
 
     static func withoutServer(_ cause: String) -> APIRefusal {
-        uploadNotReady("No server can receive the upload now. \(cause)", cure: "When a server is ready, send the data again.")
+        uploadNotReady("No server can receive the upload now. \(cause)", cure: "When a server is ready, repeat this request.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {

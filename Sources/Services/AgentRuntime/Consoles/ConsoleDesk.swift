@@ -88,11 +88,11 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
         do {
             reports = try await hypervisor.listDomains()
         } catch {
-            throw .lost(cause: error.message)
+            throw .lost(cause: error.cause)
         }
         let found = reports.first { $0.ownership?.machine == request.machine && $0.ownership?.epoch == request.epoch }
         guard let found else {
-            throw .notRunning(cause: "Virtual machine \(request.name) has probably just stopped.")
+            throw .notRunning(cause: "The console cannot be opened, because virtual machine \(request.name) is not running on its server.")
         }
         return found.domain
     }

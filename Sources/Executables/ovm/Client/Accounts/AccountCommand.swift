@@ -156,7 +156,8 @@ struct AccountCommand: AsyncParsableCommand {
                 guard target.poolFile == nil else {
                     throw ValidationError(
                         """
-                        Omit --pool-file. For your own account, the command always saves the new token in \(store.path).
+                        --pool-file cannot be used when you replace your own token. Omit the option. The command then saves the new token \
+                        in \(store.path).
                         """)
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)

@@ -106,7 +106,11 @@ struct LoginCommand: AsyncParsableCommand {
 
                 """)
             guard Console.answer(to: "If both keys are the same, type yes: ") == "yes" else {
-                Console.complain("The key was not confirmed, so nothing was sent. Check the key, then confirm it with --server-key KEY.")
+                Console.complain(
+                    """
+                    The login was cancelled, because you did not confirm the server's key. No password was sent. \
+                    Get the key from your administrator, then repeat the command with --server-key KEY.
+                    """)
                 throw ExitCode(1)
             }
         }
@@ -150,7 +154,7 @@ struct LogoutCommand: AsyncParsableCommand {
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
             if rest.hasCredential {
-                Console.note("The pool file \(store.path) also has a token or a certificate. Your next commands will use that.\n")
+                Console.note("Your next commands will use the token or certificate that is still in the pool file \(store.path).\n")
             }
         }
     }

@@ -227,7 +227,9 @@ struct NewMachine {
                 } else {
                     guard let obstacle = machine.obstacle, machine.status != "Error" else { return machine }
                     if obstacle != shown, ContinuousClock.now - begin > Self.patience {
-                        if shown == nil { Console.note("\(name) is created, and waits to be started. Ctrl-C ends only this command.\n") }
+                        if shown == nil {
+                            Console.note("\(name) is created. The pool will start it when possible, even if you press Ctrl-C.\n")
+                        }
                         Console.note(TextTable.printable("\(name): \(obstacle)") + "\n")
                         shown = obstacle
                     }

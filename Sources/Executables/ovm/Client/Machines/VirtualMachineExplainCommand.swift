@@ -46,7 +46,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or specify a vm.cfg with -f.") }
         guard file != nil || preferred == nil && tag.isEmpty else {
             throw ValidationError(
-                "--preferred and --tag do not work for an existing virtual machine. Omit them, or explain a vm.cfg file with -f.")
+                "--preferred and --tag do not work for an existing virtual machine. Omit them, or specify a vm.cfg with -f.")
         }
     }
 

@@ -46,7 +46,8 @@ struct FileTransfer {
     func run(_ client: PoolClient) async throws -> VolumeDocument {
         let volume = try await source.isAddress ? download(client) : upload(client)
         guard volume.status == "ready" else {
-            Console.complain(TextTable.printable(volume.cause ?? "Volume \"\(name)\" is \(volume.status)."))
+            Console.complain(
+                TextTable.printable(volume.cause ?? "The pool's file \"\(name)\" is not ready. Its status is `\(volume.status)`."))
             throw ExitCode(1)
         }
         return volume
