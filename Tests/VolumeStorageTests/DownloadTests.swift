@@ -28,8 +28,11 @@ final class SmallWebServer: Sendable {
         self.listener = listener
         port = UInt16(bigEndian: address.sin_port)
         Thread.detachNewThread {
+            // Only this thread closes the socket. Otherwise the next server could get its number, and this thread would answer for it.
+            defer { close(listener) }
             while true {
                 let client = accept(listener, nil, nil)
+                if client < 0, errno != EINVAL { continue }
                 guard client >= 0 else { return }
                 var request = [UInt8](repeating: 0, count: 4_096)
                 let count = recv(client, &request, request.count, 0)
@@ -42,10 +45,8 @@ final class SmallWebServer: Sendable {
         }
     }
 
-    deinit {
-        shutdown(listener, Int32(SHUT_RDWR))
-        close(listener)
-    }
+    /// After the shutdown, `accept` fails with EINVAL.
+    deinit { shutdown(listener, Int32(SHUT_RDWR)) }
 }
 
 @Suite("Downloads")
@@ -61,6 +62,7 @@ struct DownloadTests {
             "/file": Self.redirect(to: "file:///etc/hostname"), "/circle": Self.redirect(to: "/circle"),
         ])
         let scene = try await Scene { $0.allowsLocalDownloads = allowsLocal }
+        defer { withExtendedLifetime(server) {} }
         let url = path.hasPrefix("/") ? server.address + path : path
         let result = await scene.perform(.download(scene.volume("iso/debian.iso"), kind: .iso, url: url, digest), attempt(5))
         #expect(scene.names("iso").filter { $0.hasSuffix(".draft") } == [])
@@ -94,9 +96,11 @@ struct DownloadTests {
         let server = try SmallWebServer(["/one.iso": Self.answer("1")])
         let scene = try await Scene { ($0.allowsLocalDownloads, $0.copyBytesPerSecond) = (true, 1) }
         let start = WorkWatch.now()
+        let url = server.address + "/one.iso"
 
-        _ = await scene.perform(.download(scene.volume("iso/one.iso"), kind: .iso, url: server.address + "/one.iso", nil), attempt(5))
+        let result = await scene.perform(.download(scene.volume("iso/one.iso"), kind: .iso, url: url, nil), attempt(5))
 
+        #expect(result.cause == nil)
         withExtendedLifetime(server) { #expect(scene.storage.pace.pause(before: 1, at: start) >= .seconds(1)) }
     }
 
