@@ -171,7 +171,7 @@ struct FilterTests {
         }
 
         #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Mount that storage on server alpha"))
+        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Mount the disk's storage on server alpha"))
         #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
         #expect(cure(.notPreferred, .lost).hasSuffix("Or allow all servers: `ovm vm set web --preferred \"\"`."))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))

@@ -63,11 +63,11 @@ extension PlacementRefusal {
         case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."
         case .bridgeMissing(let bridge):
             return "Create the bridge \(bridge) on server \(server), or choose another bridge: `ovm vm edit \(machine)`."
-        case .storageNotSeen: return "Mount that storage on server \(server), or correct the disk's path: `ovm vm edit \(machine)`."
+        case .storageNotSeen: return "Mount the disk's storage on server \(server), or correct the path: `ovm vm edit \(machine)`."
         case .domainTypeNotSupported(let type):
             return "Use a server that can run \(type.rawValue) domains, or change the `type` in the vm.cfg: `ovm vm edit \(machine)`."
         case .processorDiffers, .hypervisorOlder:
-            return "To run \(machine) on server \(server), stop the machine and start it again."
+            return "To run \(machine) on another server, stop the machine and start it again."
         case .storageNotShared:
             return
                 "To migrate \(machine), first replace that disk with a copy in a shared repository. `ovm storage ls` lists the repositories."

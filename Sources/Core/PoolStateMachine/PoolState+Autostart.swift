@@ -73,12 +73,12 @@ extension PoolState {
         guard needs.memory > memory else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
             let free = rooms.map(\.virtualCPUs).max() ?? virtualCPUs
-            let load = free < virtualCPUs ? " With the present load, the limit is \(free)." : ""
+            let load = free < virtualCPUs ? " At most \(free) are available now." : ""
             return ("The virtual machine needs \(tooManyCPUs)\(load)", "--vcpus \(free)")
         }
         // Both values come from one server, so that the smaller machine fits there.
         let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
-        let load = room.memory < memory.count ? " With the present load, the limit is \(room.memory) MiB." : ""
+        let load = room.memory < memory.count ? " At most \(room.memory) MiB is available now." : ""
         let cause = "The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory).\(load)"
         guard needs.virtualCPUs > virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return ("\(cause) The virtual machine also needs \(tooManyCPUs)", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")

@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "The pool has deleted old events about tags. This list lacks them up to number \(index) in the column INDEX.\n")
+                        "This list lacks old events about tags (INDEX \(index) and lower), because the pool has deleted them.\n")
                 }
             }
         }

@@ -47,7 +47,7 @@ struct FileTransfer {
         let volume = try await source.isAddress ? download(client) : upload(client)
         guard volume.status == "ready" else {
             Console.complain(
-                TextTable.printable(volume.cause ?? "The pool's file \"\(name)\" is not ready. Its status is `\(volume.status)`."))
+                TextTable.printable(volume.cause ?? "\"\(name)\" cannot be used, because its status in the pool is `\(volume.status)`."))
             throw ExitCode(1)
         }
         return volume
