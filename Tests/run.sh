@@ -40,9 +40,9 @@ cat "$logs/web"
 if [ $status != 0 ]; then
   echo "Tests have failed:"
   for name in others computing waiting; do
-    grep -a -A3 'recorded an issue\|Fatal error\|Program crashed' "$logs/$name" | cut -c1-600 | head -20
+    grep -a 'recorded an issue\|Fatal error\|Program crashed' "$logs/$name" | cut -c1-600 | uniq | head -4
     grep -aq 'Test run with .* passed' "$logs/$name" || echo "The group \"$name\" ended with: $(tail -1 "$logs/$name")"
   done
-  grep -a '^FAILED\|^ERROR' "$logs/web" | head -10
+  grep -a '^FAILED\|^ERROR' "$logs/web" | head -4
 fi
 exit $status

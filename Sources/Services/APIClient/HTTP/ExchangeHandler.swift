@@ -60,6 +60,8 @@ final class ExchangeHandler: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // The opener gets the error itself, because a refused certificate needs other advice than a broken connection.
+        opened.take()?.fail(error)
         end(ConnectionFailureText.text(of: error))
         context.close(promise: nil)
     }
