@@ -16,7 +16,7 @@ struct ExplanationTextTests {
         #expect(Self.check(chosen: "beta") == "web01 can migrate from alpha to beta while it runs.")
         #expect(
             Self.check(chosen: "beta", isLive: false)
-                == "web01 can migrate from alpha to beta. It will be paused during the migration.")
+                == "web01 can migrate from alpha to beta. It will be paused for the whole migration.")
         #expect(Self.check(chosen: nil) == "web01 cannot migrate, because no other server can run it.")
         #expect(Self.check(chosen: "beta", obstacle: "It is Unknown.") == "web01 cannot migrate now. It is Unknown.")
     }

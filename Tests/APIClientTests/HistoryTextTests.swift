@@ -73,6 +73,6 @@ struct HistoryTextTests {
         }
 
         #expect(warnings[0] == nil)
-        #expect(warnings[1]?.contains("goes to the local disk of server alpha") == true)
+        #expect(warnings[1]?.contains("suspended to the local disk of server alpha") == true)
     }
 }

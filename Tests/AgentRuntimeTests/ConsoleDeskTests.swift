@@ -280,6 +280,8 @@ struct ConsoleDeskTests {
         } catch {
             #expect(error is ConsoleFailure)
         }
-        await #expect(throws: ConsoleFailure.lost(cause: "This agent is stopping.")) { _ = try await open(desk) }
+        await #expect(throws: ConsoleFailure.lost(cause: "The agent on the virtual machine's server is stopping.")) {
+            _ = try await open(desk)
+        }
     }
 }

@@ -31,7 +31,7 @@ struct ProcessorTests {
         let checked = try scene.run(join + ["--dry-run", "--token-file", secret])
         let joined = try scene.run(join, input: "\(token)\n")
 
-        let warning = "warning: Virtual machines started on alpha cannot migrate live to bravo, whose CPUs lack rtm, avx512f, "
+        let warning = "warning: If a virtual machine was started on alpha, it cannot migrate live to bravo, whose CPUs lack rtm, avx512f, "
         for outcome in [checked, joined] {
             #expect(outcome.status == 0, "\(outcome.errors)")
             #expect(outcome.errors.hasPrefix(warning) && outcome.errors.hasSuffix(".\n"), "\(outcome.errors)")

@@ -77,7 +77,7 @@ struct IdentityProviderTests {
 
     @Test("a code is valid once, and only with the secret of its browser")
     func refusesReplays() async throws {
-        let refused = SignOnFailure.refused(cause: "The code for this login has expired or was already used.")
+        let refused = SignOnFailure.refused(cause: "This login attempt has expired or was already completed.")
 
         let replay = try await failure { scene in
             let login = Scene.login()

@@ -167,7 +167,7 @@ struct RuleTests {
         let decision = try Self.decide(rules, without: [2])
 
         #expect(decision.chosen == ServerID(1))
-        #expect(Self.refusals(decision) == ["beta": "left-out: is assumed to be gone"])
+        #expect(Self.refusals(decision) == ["beta": "left-out: is left out, to show what would happen without it"])
     }
 
     @Test("a refusal names the server's state or facts first, then a rule, then missing resources")

@@ -144,7 +144,7 @@ struct MachineVolumeTests {
         #expect(
             Self.message(refused) == """
                 The virtual machine needs 9000 MiB of memory, but the largest server has only 8000 MiB. Use `--memory 8000M` or less. \
-                To create now without starting it, omit `--start`.
+                Or omit `--start` to create now without starting it.
                 """)
         let smaller = "Make the virtual machine smaller: `ovm vm set later --memory 8000M`."
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")

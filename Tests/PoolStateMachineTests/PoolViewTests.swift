@@ -84,7 +84,7 @@ struct PoolViewTests {
         let root = try #require(view(pool, of: PoolScene.root).server(PoolScene.one))
 
         #expect(sara.strays.map(\.machine) == [pool.till] && root.strays.count == 2)
-        #expect(sara.obstacle == "Server alpha is blocked. Ask an administrator for the reason.")
+        #expect(sara.obstacle == "Ask an administrator why server alpha cannot connect to the pool.")
         #expect(root.obstacle?.contains("probe") == true)
     }
 

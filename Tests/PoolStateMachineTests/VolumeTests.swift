@@ -67,7 +67,7 @@ struct VolumeTests {
         pool.scene.report(first, .failed(cause: "It failed. Try again."))
 
         expectRefused(second, .storageFull)
-        let shortage = "has only 500 MiB available. Unfinished tasks have reserved the rest of its free space (2000 MiB)."
+        let shortage = "has only 500 MiB available. Another 2000 MiB is reserved for unfinished tasks."
         #expect(Self.message(second).contains(shortage))
         _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("second"))))
         #expect(pool.scene.state.inconsistency == nil)

@@ -69,9 +69,9 @@ struct DataDirectoryTests {
                 refusal { () throws(EnvironmentError) in try directory.requirePrivacy() }?.message
             }
 
-            #expect(errors[0] == "ovm cannot use \(link.path), because it is not a directory. Fix the cause, then try again.")
-            #expect(errors[1] == "ovm cannot use \(file.path), because it is not a directory. Fix the cause, then try again.")
-            #expect(errors[2] == "ovm cannot check \(absent.path): No such file or directory. Fix the cause, then try again.")
+            #expect(errors[0] == "This server cannot use \(link.path), because it is not a directory.")
+            #expect(errors[1] == "This server cannot use \(file.path), because it is not a directory.")
+            #expect(errors[2] == "This server cannot access \(absent.path): No such file or directory. Check the path, then try again.")
         }
     }
 
@@ -125,7 +125,7 @@ struct DataDirectoryTests {
 
             let error = refusal { () throws(EnvironmentError) in try directory.write([1], to: taken) }
 
-            #expect(error?.message == "ovm cannot write \(taken): Is a directory. Fix the cause, then try again.")
+            #expect(error?.message == "This server cannot write \(taken): Is a directory.")
             #expect(try names(in: directory.path) == ["certificates", "operator"])
         }
     }
@@ -142,7 +142,7 @@ struct DataDirectoryTests {
             }
 
             #expect(errors[0]?.message.hasPrefix("Other users can access \(paths[0]) (mode 640)") == true)
-            #expect(errors[1] == .refused(operation: "read", path: paths[1], reason: "Too many levels of symbolic links"))
+            #expect(errors[1] == .system(operation: "read", path: paths[1], code: ELOOP))
             #expect(errors[2] == .refused(operation: "read", path: paths[2], reason: "it is not a file"))
             #expect(errors[3] == .refused(operation: "read", path: paths[3], reason: "it has more than 2 bytes"))
         }

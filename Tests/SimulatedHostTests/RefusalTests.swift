@@ -65,7 +65,7 @@ struct RefusalTests {
         let absent = scene.perform(.unpause(domain: 99))
 
         #expect(building == .failed(cause: "Domain 2 is still being built."))
-        #expect(again == .failed(cause: "Domain 1 is not paused."))
+        #expect(again == .failed(cause: "Domain 1 was not paused in the first place."))
         #expect(ended == .failed(cause: "Domain 1 has already shut down or crashed."))
         #expect(absent == .failed(cause: "Domain 99 does not exist."))
     }
@@ -80,7 +80,7 @@ struct RefusalTests {
         let told = scene.elapse(1_000)
 
         #expect(told.events == ["140 ms: stopped 1"])
-        #expect(told.results == [.failed(cause: "Domain 1 does not run."), .done])
+        #expect(told.results == [.failed(cause: "Domain 1 is not running."), .done])
     }
 
     @Test("operations on a missing domain are rejected")

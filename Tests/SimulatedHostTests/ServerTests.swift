@@ -112,7 +112,7 @@ struct ServerTests {
             agent.close()
 
             guard case .failed(let cause) = await abandoned.value else { throw Missing() }
-            #expect(cause.hasSuffix("The result of the operation is unknown."))
+            #expect(cause.hasSuffix("The host may still have carried out the request."))
             #expect(try await eventually { await client.perform(.unpause(domain: 1)) == .done })
             #expect(try await client.listDomains().first?.state == .running)
         }
@@ -133,7 +133,7 @@ struct ServerTests {
                 result
                     == .failed(
                         cause: "The connection to the simulated host broke before the answer arrived. "
-                            + "The result of the operation is unknown."))
+                            + "The host may still have carried out the request."))
         }
     }
 

@@ -61,7 +61,7 @@ struct SettingsTests {
             (#"{"bridges":[{"name":"","cards":[]}]}"#, "each name in `bridges` must be 1 to 1024 bytes long"),
             (
                 #"{"storageRoots":[{"path":"OVS","shared":true,"mebibytes":1}]}"#,
-                "the storage root OVS must begin with a slash"
+                "the storage root \"OVS\" must begin with a slash"
             ),
             (
                 #"{"storageRoots":[{"path":"/OVS","shared":true,"mebibytes":-1}]}"#,

@@ -115,21 +115,27 @@ struct SettingsTests {
             (
                 "on_reboot = 'rename-restart'", 2, 13,
                 """
-                The pool does not support on_reboot = \"rename-restart\". For this event, the pool restarts the machine without keeping \
+                The pool does not support on_reboot = \"rename-restart\". The pool does a normal restart instead, and does not keep \
                 the old domain.
                 """
             ),
             (
                 "on_crash = 'soft-reset'", 2, 12,
-                "The pool does not support on_crash = \"soft-reset\". For this event, the pool restarts the machine."
+                "The pool does not support on_crash = \"soft-reset\". The pool does a normal restart instead."
             ),
             (
                 "on_watchdog = 'restart'", 2, 15,
-                "The pool does not support on_watchdog = \"restart\". For this event, the pool uses `on_crash`."
+                """
+                The pool does not support on_watchdog = "restart". \
+                If the watchdog fires, the pool takes the action that is set in `on_crash`.
+                """
             ),
             (
                 "on_soft_reset = 'soft-reset'", 2, 17,
-                "The pool does not support on_soft_reset = \"soft-reset\". For this event, the pool uses `on_reboot`."
+                """
+                The pool does not support on_soft_reset = "soft-reset". \
+                If the guest requests a soft reset, the pool takes the action that is set in `on_reboot`.
+                """
             ),
             ("name = '12'", 2, 8, "The name 12 is a number. xl will mistake it for a domain ID."),
             (
@@ -138,7 +144,7 @@ struct SettingsTests {
             ),
             (
                 "OVM_domain_type = 'xen_hvm'", 2, 19,
-                "`OVM_domain_type` is \"xen_hvm\", but the domain is pv. Write type = \"hvm\" if it should be hvm."
+                "`OVM_domain_type` is \"xen_hvm\", but this vm.cfg describes a PV guest. For an HVM guest, write type = \"hvm\"."
             ),
         ])
     func warned(_ line: String, _ number: Int, _ column: Int, _ message: String) throws {

@@ -149,7 +149,10 @@ struct FolderTests {
         let texts = try await scene.storage.texts(of: files.map { "running_pool/\($0)" }, in: scene.place)
 
         #expect(survey.files.map(\.file) == ["running_pool/12_web/vm.cfg", "running_pool/13_big/vm.cfg"])
-        #expect(survey.unusable == ["running_pool/12_web/link.cfg", "running_pool/14_out", "running_pool/a?b"] && !survey.isCut)
+        let unusable = survey.unusable.map(\.path)
+        let faults = survey.unusable.map(\.fault)
+        #expect(unusable == ["running_pool/12_web/link.cfg", "running_pool/14_out", "running_pool/a?b"] && !survey.isCut)
+        #expect(faults == [.link, .link, .badName])
         #expect(texts == ["running_pool/12_web/vm.cfg": "name = 'web'"])
     }
 

@@ -68,7 +68,7 @@ struct PlanTests {
 
         let error = #expect(throws: XenRefusal.self) { try XenDomainPlan(nothing) }
 
-        #expect(error?.message.hasPrefix("This pvh machine has no kernel to boot. Set `kernel`") == true)
+        #expect(error?.message.hasPrefix("A pvh machine needs a kernel. Set `kernel`") == true)
         #expect(try XenDomainPlan(firmware).boot.kernel == "/usr/lib/xen-4.17/boot/pvgrub64.bin")
     }
 
@@ -127,7 +127,7 @@ struct PlanTests {
         #expect(
             XenDomainPlan.warnings(for: configuration).map(\.sentence) == [
                 """
-                Xen cannot run this machine. This pv machine has no kernel to boot. Set `kernel`, or add `bootloader = \
+                The virtual machine cannot start. A pv machine needs a kernel. Set `kernel`, or add `bootloader = \
                 "pygrub"` to use the kernel on the machine's disk.
                 """
             ])

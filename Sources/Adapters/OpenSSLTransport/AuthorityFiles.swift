@@ -17,7 +17,9 @@ package struct AuthorityFiles: Hashable, Sendable {
     /// - Precondition: `pool` is a lowercase UUID.
     package func read(pool: String) throws(CertificateError) -> CertificateAuthority {
         let text = try SecretFile.read(key, limit: PrivateKey.byteLimit)
-        let authority = try CertificateAuthority(pool: pool, certificate: Certificate(pem: text), key: PrivateKey(pem: text))
+        let what = "file \(key)"
+        let authority = try CertificateAuthority(
+            pool: pool, certificate: Certificate(pem: text, what: what), key: PrivateKey(pem: text, what: what))
         if !isShown(authority.certificate) { try authority.certificate.write(to: certificate) }
         return authority
     }

@@ -32,11 +32,13 @@ package final class Certificate: @unchecked Sendable, Hashable, CustomStringConv
     }
 
     /// Reads the first certificate of a PEM text.
-    package convenience init(pem: [UInt8]) throws(CertificateError) {
-        guard pem.count <= Self.byteLimit * Self.countLimit else { throw .malformed(what: "certificate", queue: []) }
+    ///
+    /// - Parameter what: the name of the text in an error.
+    package convenience init(pem: [UInt8], what: String = "certificate") throws(CertificateError) {
+        guard pem.count <= Self.byteLimit * Self.countLimit else { throw .malformed(what: what, queue: []) }
         ERR_clear_error()
         let handle = PEM.read(pem) { PEM_read_bio_X509($0, nil, nil, nil) }
-        guard let handle else { throw .malformed(what: "certificate", queue: OpenSSLFailure.takeQueue()) }
+        guard let handle else { throw .malformed(what: what, queue: OpenSSLFailure.takeQueue()) }
         try self.init(owning: handle)
     }
 

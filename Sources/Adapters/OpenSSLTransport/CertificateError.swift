@@ -32,12 +32,14 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
             "The signing request was altered, or signed with the wrong key\(queue.clause). Create a new request, and send it unchanged."
         case .chainRefused(.notVerified(_, _, let reason)):
             "The certificate could not be verified (\(reason)). Check this computer's clock, and that this pool issued the certificate."
+        case .chainRefused(.wrongRole(let identity)):
+            "This server's certificate is that of an operator (\(identity)). Restore the server's own certificate and key."
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):
             """
             The name \(name.debugDescription) is neither an IP address nor a valid DNS name (letters, digits, hyphens and dots). \
-            Give another host name with `--query`.
+            Set the address at which clients reach this server with `--query HOST:PORT`.
             """
         case .keyFileUnsafe(let path, let reason):
             """

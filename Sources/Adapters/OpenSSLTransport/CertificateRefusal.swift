@@ -50,17 +50,17 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .foreignPool(let identity):
             "The presented certificate belongs to another pool (\(identity)). Use a certificate that this pool issued."
         case .wrongRole(let identity):
-            "The presented certificate belongs to \(identity), which is not a server. Use the certificate of a server of this pool."
+            "The other side is not a server. Its certificate is that of an operator (\(identity))."
         case .otherKey:
             """
-            The TLS key at this address has changed. That is normal if the server has left or rejoined the pool. \
-            In that case, use another server's address. Otherwise somebody may be intercepting the connection.
+            The TLS key at this address has changed. If the server has left or rejoined the pool, use another server's address. \
+            If it has done neither, somebody may be intercepting the connection.
             """
         case .unknownServer(let identity):
             """
-            The remote server has ID \(identity.serverID?.description ?? identity.uri), but no member of the pool has this ID with the \
-            same TLS key. To use the remote server, join it again with an empty data directory. \
-            If `ovm server ls -o wide` still lists the ID, first remove that old entry with `ovm server remove`.
+            The remote server claims ID \(identity.serverID?.description ?? identity.uri), but its TLS key is not registered for that ID. \
+            If `ovm server ls -o wide` still lists the ID, remove that entry with `ovm server remove`. \
+            Then join the remote server again with an empty data directory.
             """
         case .authorityNotPresented:
             """
@@ -69,7 +69,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             Otherwise somebody may be intercepting the connection.
             """
         case .untrustedWebsite(let reason):
-            "The remote server's TLS certificate is not trusted (\(reason))."
+            "The TLS certificate is not trusted (\(reason))."
         }
     }
 

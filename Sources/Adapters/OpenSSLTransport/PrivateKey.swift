@@ -24,12 +24,14 @@ package final class PrivateKey: @unchecked Sendable, CustomStringConvertible {
     }
 
     /// Reads a key from PEM text: PKCS #8 or the older `EC PRIVATE KEY`, not encrypted.
-    package convenience init(pem: [UInt8]) throws(CertificateError) {
-        guard pem.count <= Self.byteLimit else { throw .malformed(what: "private key", queue: []) }
+    ///
+    /// - Parameter what: the name of the text in an error.
+    package convenience init(pem: [UInt8], what: String = "private key") throws(CertificateError) {
+        guard pem.count <= Self.byteLimit else { throw .malformed(what: what, queue: []) }
         ERR_clear_error()
         // Without this callback, OpenSSL would ask for a passphrase on the terminal. An agent has no terminal.
         let handle = PEM.read(pem) { PEM_read_bio_PrivateKey($0, nil, { _, _, _, _ in -1 }, nil) }
-        guard let handle else { throw .malformed(what: "private key", queue: OpenSSLFailure.takeQueue()) }
+        guard let handle else { throw .malformed(what: what, queue: OpenSSLFailure.takeQueue()) }
         try self.init(owning: handle)
     }
 

@@ -113,7 +113,7 @@ package enum SecretFile {
 extension PrivateKey {
     /// Reads a key from a PEM file. The file must have mode 0600 or stricter, and belong to the user of this program.
     package convenience init(file path: String) throws(CertificateError) {
-        try self.init(pem: SecretFile.read(path, limit: Self.byteLimit))
+        try self.init(pem: SecretFile.read(path, limit: Self.byteLimit), what: "private key file \(path)")
     }
 
     /// Writes the key as a PEM file of mode 0600, durably and in one step.
@@ -125,7 +125,7 @@ extension PrivateKey {
 extension Certificate {
     /// Reads the first certificate of a PEM file.
     package convenience init(file path: String) throws(CertificateError) {
-        try self.init(pem: SecretFile.readPublic(path, limit: Self.byteLimit * Self.countLimit))
+        try self.init(pem: SecretFile.readPublic(path, limit: Self.byteLimit * Self.countLimit), what: "certificate file \(path)")
     }
 
     /// Writes the certificate as a PEM file of mode 0644, durably and in one step.

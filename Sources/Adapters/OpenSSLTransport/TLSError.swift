@@ -44,7 +44,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .closedDuringHandshake:
             "The other side closed the connection during the TLS handshake. Look for the cause in the log of the other side."
         case .truncated:
-            "The connection was cut off, so some data may be missing. Check that the other side is still running."
+            "The other side disconnected unexpectedly. Check that it is still running."
         case .protocolViolated(let queue):
             "Invalid TLS data arrived\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
         case .tooMuchBuffered(let limit):

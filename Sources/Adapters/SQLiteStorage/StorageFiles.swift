@@ -109,7 +109,8 @@ struct StorageFiles {
     }
 
     private func systemFailure(_ name: String) -> StorageError {
-        failure("The system refused access to \(name): \(String(cString: strerror(errno))).")
+        let reason = String(cString: strerror(errno))
+        return failure(name == path ? "The system reported: \(reason)." : "The system reported an error for \(name): \(reason).")
     }
 
     private func failure(_ reason: String) -> StorageError { .cannotOpen(path: path, reason: reason) }

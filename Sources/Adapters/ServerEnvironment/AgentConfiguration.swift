@@ -109,7 +109,7 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
             bytes = try encoder.encode(self)
         } catch {
             throw .failed(
-                cause: "ovm cannot create the content of \(directory.configurationFile) (\(error)).",
+                cause: "An internal error (\(error)) occurred while preparing \(directory.configurationFile).",
                 advice: "Report this as a bug in ovm.")
         }
         try directory.write(Array(bytes) + [UInt8(ascii: "\n")], to: directory.configurationFile)

@@ -48,7 +48,7 @@ package struct DataDirectory: Hashable, Sendable {
     package func removeUnfinishedDatabase() throws(EnvironmentError) {
         precondition(!isFounded, "\(path) belongs to a pool")
         for file in [databaseFile, databaseFile + "-wal", databaseFile + "-shm"] where unlink(file) != 0 && errno != ENOENT {
-            throw .refused(operation: "delete", path: file, reason: String(cString: strerror(errno)))
+            throw .system(operation: "delete", path: file, code: errno)
         }
     }
 
@@ -59,7 +59,7 @@ package struct DataDirectory: Hashable, Sendable {
     package func create() throws(EnvironmentError) {
         for folder in [path, certificateFolder, operatorFolder] {
             if mkdir(folder, 0o700) != 0, errno != EEXIST {
-                throw .refused(operation: "create", path: folder, reason: String(cString: strerror(errno)))
+                throw .system(operation: "create", path: folder, code: errno)
             }
             try requirePrivacy(of: folder)
         }
@@ -71,7 +71,7 @@ package struct DataDirectory: Hashable, Sendable {
     private func requirePrivacy(of folder: String) throws(EnvironmentError) {
         var status = stat()
         guard lstat(folder, &status) == 0 else {
-            throw .refused(operation: "check", path: folder, reason: String(cString: strerror(errno)))
+            throw .system(operation: "access", path: folder, code: errno)
         }
         guard status.st_mode & S_IFMT == S_IFDIR else { throw .refused(operation: "use", path: folder, reason: "it is not a directory") }
         guard status.st_uid == geteuid() else { throw .notOwned(path: folder) }
@@ -85,13 +85,13 @@ package struct DataDirectory: Hashable, Sendable {
     package func write(_ bytes: [UInt8], to file: String) throws(EnvironmentError) {
         let draft = file + ".new"
         let descriptor = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw .refused(operation: "write", path: draft, reason: String(cString: strerror(errno))) }
+        guard descriptor >= 0 else { throw .system(operation: "write", path: draft, code: errno) }
         let code = Self.writeDurably(bytes, to: descriptor)
         close(descriptor)
         guard code == 0, rename(draft, file) == 0 else {
             let reason = code == 0 ? errno : code
             unlink(draft)
-            throw .refused(operation: "write", path: file, reason: String(cString: strerror(reason)))
+            throw .system(operation: "write", path: file, code: reason)
         }
         try synchronize((file as NSString).deletingLastPathComponent)
     }
@@ -113,10 +113,10 @@ package struct DataDirectory: Hashable, Sendable {
     /// Syncs a directory, so that its new names are durable.
     private func synchronize(_ folder: String) throws(EnvironmentError) {
         let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw .refused(operation: "open", path: folder, reason: String(cString: strerror(errno))) }
+        guard descriptor >= 0 else { throw .system(operation: "open", path: folder, code: errno) }
         defer { close(descriptor) }
         guard fsync(descriptor) == 0 else {
-            throw .refused(operation: "sync", path: folder, reason: String(cString: strerror(errno)))
+            throw .system(operation: "sync", path: folder, code: errno)
         }
     }
 
@@ -124,7 +124,7 @@ package struct DataDirectory: Hashable, Sendable {
     package func read(_ file: String, limit: Int) throws(EnvironmentError) -> [UInt8] {
         // Use O_NONBLOCK, because a pipe with this name would otherwise block the start.
         let descriptor = open(file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-        guard descriptor >= 0 else { throw .refused(operation: "read", path: file, reason: String(cString: strerror(errno))) }
+        guard descriptor >= 0 else { throw .system(operation: "read", path: file, code: errno) }
         defer { close(descriptor) }
         var status = stat()
         guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
@@ -135,7 +135,7 @@ package struct DataDirectory: Hashable, Sendable {
         guard Int(status.st_size) <= limit else { throw .refused(operation: "read", path: file, reason: "it has more than \(limit) bytes") }
         var bytes = [UInt8](repeating: 0, count: Int(status.st_size))
         let count = bytes.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-        guard count >= 0 else { throw .refused(operation: "read", path: file, reason: String(cString: strerror(errno))) }
+        guard count >= 0 else { throw .system(operation: "read", path: file, code: errno) }
         guard count == bytes.count else { throw .failed(cause: "\(file) changed while ovm was reading it.", advice: "Try again.") }
         return bytes
     }
@@ -164,12 +164,12 @@ package final class DirectoryLock: Sendable {
     private static func lock(_ directory: DataDirectory) throws(EnvironmentError) -> Int32 {
         let file = directory.lockFile
         let descriptor = open(file, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw .refused(operation: "open", path: file, reason: String(cString: strerror(errno))) }
+        guard descriptor >= 0 else { throw .system(operation: "open", path: file, code: errno) }
         guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
             let code = errno
             close(descriptor)
             guard code == EWOULDBLOCK else {
-                throw .refused(operation: "lock", path: file, reason: String(cString: strerror(code)))
+                throw .system(operation: "lock", path: file, code: code)
             }
             throw .inUse(path: directory.path)
         }

@@ -1,10 +1,14 @@
+import Foundation
+
 /// An error in this server's files or settings.
 package enum EnvironmentError: Error, Hashable, Sendable {
     /// Other users can access `path`.
     case notPrivate(path: String, mode: UInt32)
     /// `path` belongs to another user.
     case notOwned(path: String)
-    /// The system refused `operation` on `path`.
+    /// The system call for `operation` on `path` failed. `code` is its `errno`.
+    case system(operation: String, path: String, code: Int32)
+    /// `path` is not suitable for `operation`. `reason` follows the word "because".
     case refused(operation: String, path: String, reason: String)
     /// A failure that has its own advice. Both parts are whole sentences.
     case failed(cause: String, advice: String)
@@ -32,8 +36,10 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             """
         case .notOwned(let path):
             "\(path) belongs to another user. Run ovm as that user, or change the owner with `chown`."
-        case .refused:
-            "\(withoutGeneralAdvice) Fix the cause, then try again."
+        case .system(_, _, let code):
+            withoutGeneralAdvice + (Self.advice(for: code).map { " \($0), then try again." } ?? "")
+        case .refused(let operation, let path, let reason):
+            "This server cannot \(operation) \(path), because \(reason)."
         case .failed(let cause, let advice):
             "\(cause) \(advice)"
         case .inUse(let path):
@@ -50,19 +56,31 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             "\(path) cannot be used, because \(reason). Correct the file, or restore it from a backup."
         case .outdated(let path, let runs, let server):
             """
-            The data directory \(path) is an old copy, so this server (\(server)) has lost recent changes to the pool. \
-            If the pool has other servers, run `ovm server remove \(server)` on one of them. \
-            Then, on \(server), rename \(path) and run `ovm pool join`. \
-            If \(server) is the only server, you can accept the loss: delete the separate folder \(runs) and start the agent.
+            The data directory \(path) is an old copy. This server (\(server)) has lost recent changes to the pool.
+              If the pool has other servers, run `ovm server remove \(server)` on one of them. \
+            Then, on \(server), rename \(path) and run `ovm pool join`.
+              If \(server) is the only server, you can continue with the old copy. \
+            Run `rm \(runs)/runs` to reset this check, then start the agent.
             """
         case .noFreePort:
             "No free port was found on 127.0.0.1. Stop some programs, then try again."
         }
     }
 
-    /// The message for a caller that adds its own advice. Our own reasons begin with "it". All others are messages of the system.
+    /// The message for a caller that adds its own advice.
     package var withoutGeneralAdvice: String {
-        guard case .refused(let operation, let path, let reason) = self else { return message }
-        return "ovm cannot \(operation) \(path)\(reason.hasPrefix("it ") ? ", because" : ":") \(reason)."
+        guard case .system(let operation, let path, let code) = self else { return message }
+        return "This server cannot \(operation) \(path): \(String(cString: strerror(code)))."
+    }
+
+    private static func advice(for code: Int32) -> String? {
+        switch code {
+        case ENOSPC, EDQUOT: "Free some space"
+        case EACCES, EPERM: "Check the permissions"
+        case ENOENT, ENOTDIR: "Check the path"
+        case EIO: "Check the disk"
+        case ENOLCK: "Check that the file system supports file locks"
+        default: nil
+        }
     }
 }

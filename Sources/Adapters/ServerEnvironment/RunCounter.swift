@@ -56,7 +56,7 @@ package struct RunCounter: Hashable, Sendable {
     private func makeFolder() throws(EnvironmentError) {
         let folder = directory.runsFolder
         guard mkdir(folder, 0o700) != 0, errno != EEXIST else { return }
-        throw .refused(operation: "create", path: folder, reason: String(cString: strerror(errno)))
+        throw .system(operation: "create", path: folder, code: errno)
     }
 
     private func write(_ number: UInt64, to file: String) throws(EnvironmentError) {
@@ -71,8 +71,11 @@ package struct RunCounter: Hashable, Sendable {
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
             throw .failed(
-                cause: "The file \(file) is damaged, so ovm cannot check whether \(directory.path) is an old copy.",
-                advice: "If you are sure that the directory was not restored from a backup, run `rm -f \(innerFile) \(outerFile)`.")
+                cause: "The file \(file) is damaged, so ovm cannot check whether \(directory.path) was restored from a backup.",
+                advice: """
+                    If you are sure that it was not, run `rm -f \(innerFile) \(outerFile)`. \
+                    If it was restored, remove this server from the pool, then join it again with an empty data directory.
+                    """)
         }
         return number
     }

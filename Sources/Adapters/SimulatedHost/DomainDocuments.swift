@@ -14,7 +14,7 @@ struct OwnershipDocument: Codable, Sendable {
     }
 
     func ownership() throws(DocumentFault) -> DomainOwnership {
-        guard let pool = UniqueIdentifier(pool) else { throw DocumentFault("the UUID of a domain's server pool is malformed") }
+        guard let pool = UniqueIdentifier(pool) else { throw DocumentFault("a domain has a malformed pool UUID") }
         return DomainOwnership(pool: pool, machine: VirtualMachineID(machine), epoch: PlacementEpoch(epoch))
     }
 }

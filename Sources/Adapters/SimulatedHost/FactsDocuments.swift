@@ -95,9 +95,9 @@ extension FactsDocument {
         try requireNames(storageRoots.map(\.path), of: "storageRoots")
         var checked: [StorageRoot] = []
         for root in storageRoots {
-            guard root.path.hasPrefix("/") else { throw DocumentFault("the storage root \(root.path) must begin with a slash") }
+            guard root.path.hasPrefix("/") else { throw DocumentFault("the storage root \"\(root.path)\" must begin with a slash") }
             guard root.path == "/" || !root.path.hasSuffix("/") else {
-                throw DocumentFault("the storage root \(root.path) must not end with a slash")
+                throw DocumentFault("the storage root \"\(root.path)\" must not end with a slash")
             }
             // One PiB is 2^30 MiB.
             guard (0...1_024 * 1_024 * 1_024).contains(root.mebibytes) else {

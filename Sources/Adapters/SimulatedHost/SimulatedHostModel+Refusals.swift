@@ -46,15 +46,15 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .noSuchDisk(let path): "The disk \(path) is outside the folders that this server allows for disks."
         case .tooManyDomains: "The host already has \(SimulatedHostLimits.domains) domains, which is its limit."
         case .stillBuilding(let number): "Domain \(number) is still being built."
-        case .notPaused(let number): "Domain \(number) is not paused."
-        case .notRunning(let number): "Domain \(number) does not run."
+        case .notPaused(let number): "Domain \(number) was not paused in the first place."
+        case .notRunning(let number): "Domain \(number) is not running."
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."
         case .aboveMaximum(let number): "The request asks for more memory or more virtual CPUs than domain \(number) allows."
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "The guest's memory cannot be dumped, because domain \(number) is not in the state `crashed` or `shutdown`."
+            "A dump needs the state `crashed` or `shutdown`, but domain \(number) is in another state."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number):
             "The suspend was aborted, because the agent stopped. The guest (domain \(number)) is running again."

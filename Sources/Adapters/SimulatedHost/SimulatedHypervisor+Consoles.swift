@@ -11,7 +11,7 @@ extension SimulatedHypervisor: ConsolePort {
         switch kind {
         case .text: call = .attachText(domain: domain)
         case .display: call = .attachDisplay(domain: domain)
-        case .log: throw .faulty(cause: "A console log cannot be opened as a console.")
+        case .log: throw .faulty(cause: "A console log cannot be opened as a console. Report this as a bug in ovm.")
         }
         let answered = eventLoop.makePromise(of: String?.self)
         do {
@@ -46,9 +46,11 @@ extension SimulatedHypervisor: ConsolePort {
         do {
             reply = try await look(.consoleLog(machine: machine.number))
         } catch {
-            throw .lost(cause: error.cause)
+            throw ConsoleFailure(error)
         }
-        guard case .consoleLog(let bytes) = reply else { throw .lost(cause: "The simulated host sent the wrong kind of answer.") }
+        guard case .consoleLog(let bytes) = reply else {
+            throw ConsoleFailure(HypervisorError.invalidAnswer(reason: "it is not the requested console log"))
+        }
         guard let bytes else { throw .notRunning(cause: "The simulated host has no console log for the virtual machine.") }
         return Array(bytes.suffix(ConsoleLimits.logBytes))
     }

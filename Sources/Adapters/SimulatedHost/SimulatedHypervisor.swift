@@ -188,10 +188,10 @@ extension LinkFailure {
         switch self {
         case .notSent(let reason): "The simulated host could not be reached, so nothing was done. \(reason)"
         case .withheld(let reason): "The request was not sent to the simulated host, because \(reason)."
-        case .lost: "The connection to the simulated host broke before the answer arrived. The result of the operation is unknown."
-        case .timedOut: "The simulated host did not answer in time. The result of the operation is unknown."
-        case .nonsense: "The simulated host sent an invalid answer. The result of the operation is unknown."
-        case .cancelled: "The agent cancelled its request to the simulated host. The result of the operation is unknown."
+        case .lost: "The connection to the simulated host broke before the answer arrived. The host may still have carried out the request."
+        case .timedOut: "The simulated host did not answer in time. The host may still have carried out the request."
+        case .nonsense: "The simulated host sent an invalid answer. The host may still have carried out the request."
+        case .cancelled: "The agent stopped waiting for the simulated host. The host may still have carried out the request."
         }
     }
 

@@ -56,7 +56,8 @@ package actor UsageHistory {
                 isFailing = false
             } catch {
                 let cause = (error as? HypervisorError)?.message ?? (error as? UsageFailure)?.message ?? "\(error)"
-                if !isFailing { report(cause) }
+                // An agent that stops cancels the measurement. That is no failure.
+                if !isFailing, !Task.isCancelled { report(cause) }
                 isFailing = true
             }
         }

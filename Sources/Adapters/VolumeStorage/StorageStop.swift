@@ -16,7 +16,7 @@ enum StorageStop: Error, Hashable, Sendable {
     /// The original does not fit into its copy. A copy has at least the size that the pool has recorded for the original.
     static func tooLarge(_ original: String, bytes: Int64) -> StorageStop {
         let size = Mebibytes(roundingUp: bytes)
-        return .other("\(original) is larger than the pool's records show. Request a size of at least \(size.count)M for the copy.")
+        return .other("The copy would be too small for the original disk (\(original)). Request a size of at least \(size.count)M.")
     }
 
     /// The system refused a call.

@@ -67,8 +67,9 @@ extension Agent {
             return halt(
                 """
                 The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
-                \(index). The pool cannot tell which data is correct. Copy both data directories for analysis. Then run \
-                `ovm server remove \(name)` on another server, and join \(name) again with an empty data directory (`ovm pool join`).
+                \(index). The pool cannot tell which data is correct. Copy both data directories for analysis. To continue with the \
+                master's data, run `ovm server remove \(name)` on another server, and join \(name) again with an empty data directory \
+                (`ovm pool join`).
                 """, &effects)
         }
         let others = raft.committedConfiguration.voters.sorted().filter { voter in
@@ -95,8 +96,8 @@ extension Agent {
                 .notice(
                     .error,
                     """
-                    The pool data on server \(name) differs from the data on this server, at log entry \(index). If the agent on \(name) \
-                    stops for this reason, its log has the steps for the repair.
+                    The pool data on server \(name) differs from the data on this server, at log entry \(index). Check whether the agent \
+                    on \(name) has stopped. If so, `journalctl -u ovm-agent` on \(name) shows the repair steps.
                     """))
         }
     }

@@ -36,9 +36,8 @@ extension Agent {
             .notice(
                 .error,
                 """
-                Server \(serverName(sender)) sent entry \(entry.index) of the pool's log, but this agent is too old to read it. \
-                \(entry.cause) This agent will exit when a majority of the voting servers has confirmed the entry. \
-                Install the newest agent version on this server.
+                This agent may exit soon, because it is too old to read log entry \(entry.index) from server \(serverName(sender)). \
+                \(entry.cause) Install the newest agent version on this server.
                 """))
     }
 

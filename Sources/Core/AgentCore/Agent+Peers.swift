@@ -82,10 +82,10 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. First check \
+                This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check \
                 the network between the servers. If the network works, run `ovm server ls` on another server. \
-                If the other servers have a master, remove \(name) and join it again: run `ovm server remove \(name)` on another server. \
-                Then run `ovm pool join` on \(name), with an empty data directory.
+                Only if that shows a master: (1) run `ovm server remove \(name)` there; \
+                (2) run `ovm pool join` on \(name), with an empty data directory.
                 """))
     }
 

@@ -277,6 +277,6 @@ extension Agent {
     }
 
     private var noMasterCause: String { "no Server Pool Master was found in time" }
-    private var noSessionCause: String { session.loggedObstacle.map { "this server cannot accept changes. \($0)" } ?? noMasterCause }
+    private var noSessionCause: String { session.loggedObstacle ?? noMasterCause }
     private var unknownCause: String { "the Server Pool Master did not confirm the change in time, but may still apply it" }
 }

@@ -10,7 +10,7 @@ extension PoolEntry {
     /// the entry is small enough.
     var refusalOfSize: PoolRefusal? {
         guard approximateSize > PoolLimits.entryBytes else { return nil }
-        return PoolRefusal(.invalidValue, "The request is too large. \(excessOfSize) \(command.cureOfSize)")
+        return PoolRefusal(.invalidValue, "\(command.causeOfSize) \(excessOfSize) \(command.cureOfSize)")
     }
 
     /// The size and its limit, as a sentence.
@@ -18,6 +18,15 @@ extension PoolEntry {
 }
 
 extension PoolCommand {
+    /// The first sentence for a command that is too large. It introduces what the advice names.
+    fileprivate var causeOfSize: String {
+        switch self {
+        case .machine(_, .putTag): "The request to set a tag is too large."
+        case .changeSettings: "The request lists too many paths."
+        default: "The request is too large."
+        }
+    }
+
     /// The advice for a command that is too large.
     fileprivate var cureOfSize: String {
         switch self {
@@ -25,7 +34,7 @@ extension PoolCommand {
         case .machine(_, .change(let change)) where change.configuration != nil: "Shorten the configuration."
         case .machine(_, .putTag): "Shorten the value of the tag."
         case .createRule, .rule: "Name fewer virtual machines or tags."
-        case .changeSettings: "Name fewer paths."
+        case .changeSettings: "Send fewer paths in one request."
         default: "Shorten the longest text or list in the request."
         }
     }

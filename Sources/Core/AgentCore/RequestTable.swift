@@ -83,7 +83,7 @@ struct RequestTable: Sendable {
     private static func answer(_ outcome: CommandOutcome, at index: LogIndex) -> WriteAnswer {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
         return .unknown(
-            cause: "two agents use this server's name, probably because the server was copied")
+            cause: "a second agent has sent conflicting requests under this server's name. If this server was copied, switch the copy off")
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

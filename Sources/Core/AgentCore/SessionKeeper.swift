@@ -101,8 +101,8 @@ extension Agent {
         guard server.boot != nil, server.boot != identity.boot, let stray = domains.first(where: { $0.ownership?.pool == identity.pool })
         else { return nil }
         return """
-            After server \(server.name) was rebooted, a program other than ovm started domain \(stray.domain) (\(stray.name.prefix(80))), \
-            which is a virtual machine of the pool. Run `xl destroy \(stray.domain)` on that server, and disable that program.
+            After server \(server.name) was rebooted, a program other than ovm started domain \(stray.domain) (\(stray.name.prefix(80))). \
+            Only ovm may start the pool's virtual machines. Run `xl destroy \(stray.domain)` on that server, and disable that program.
             """
     }
 
@@ -125,8 +125,8 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The service \(restorer.name) has been enabled. \
-                    If this server reboots with the service enabled, the server cannot return to the pool. \
+                    The service \(restorer.name) must not be enabled on this server. \
+                    After a reboot, the service would keep the server out of the pool. \
                     Disable the service now: `\(command)`.
                     """))
         }

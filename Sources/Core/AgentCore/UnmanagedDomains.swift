@@ -65,17 +65,18 @@ extension Agent {
             let name = domains.first { $0.domain == stray.domain }?.name ?? ""
             let machine = state.machines[stray.machine]
             let isPlaced = machine?.placement != nil
-            let risk =
-                isPlaced
-                ? "The pool has started this machine too, so two domains may write to the same disks."
-                : "The pool will not start the machine while that domain exists."
-            effects.append(
-                .notice(
-                    isPlaced ? .error : .warning,
-                    """
-                    Virtual machine \(machine?.name.text ?? "number \(stray.machine)") runs on this server outside the pool's control, as \
-                    domain \(stray.domain) (\(name)). \(risk) Run `xl shutdown \(stray.domain)`.
-                    """))
+            let subject = "Virtual machine \(machine?.name.text ?? "number \(stray.machine)")"
+            let server = serverName(identity.server)
+            let copy = "domain \(stray.domain) (\(name)) on server \(server)"
+            let twice = """
+                \(subject) may be running twice, and both copies may write to the same disks. \
+                The copy outside the pool's control is \(copy).
+                """
+            let outside = """
+                \(subject) runs outside the pool's control, as \(copy). The pool will not start the machine while that domain exists.
+                """
+            let advice = "Run `xl shutdown \(stray.domain)` on \(server)."
+            effects.append(.notice(isPlaced ? .error : .warning, "\(isPlaced ? twice : outside) \(advice)"))
         }
         for domain in domains where domain.ownership?.pool == identity.pool && domain.state != .dying {
             guard let machine = domain.ownership?.machine, state.machines[machine] == nil else { continue }

@@ -128,7 +128,7 @@ extension VirtualMachine {
 
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {
         if operation == .rename || operation == .delete, status == .suspended {
-            return "First resume the machine (`ovm vm resume \(name)`), then stop it."
+            return "The machine must be powered off. Resume it (`ovm vm resume \(name)`), then stop it."
         }
         if let step = step(towards: operation) {
             let verb = step.rawValue

@@ -44,9 +44,8 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            The CD in drive \(operation.device) of virtual machine \(name) cannot be changed while the machine runs, because the machine \
-            is not HVM. Stop the virtual machine first (`ovm vm stop \(name)`). Or leave it running, detach the drive, and attach a new \
-            drive.
+            Virtual machine \(name) is not HVM, so its CD cannot be changed while the machine runs. Stop the machine first \
+            (`ovm vm stop \(name)`). Or leave it running, detach drive \(operation.device), and attach a new drive.
             """)
     }
 

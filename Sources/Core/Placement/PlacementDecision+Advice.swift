@@ -52,7 +52,7 @@ extension PlacementRefusal {
         case .inMaintenance: return "End the maintenance: `ovm server maintenance off \(server)`."
         case .imageNotReached(let image):
             let advice = image.root.map { "Mount \($0) on a running server" } ?? "Try again when server \(image.name) can take \(machine)"
-            return "\(advice), or discard the saved memory: `ovm vm stop \(machine) --force`."
+            return "\(advice), or discard the memory image: `ovm vm stop \(machine) --force`."
         case .notEnoughMemory: return makeRoom(or: "give \(machine) less memory: `ovm vm set \(machine) --memory SIZE`")
         case .notEnoughProcessors: return makeRoom(or: "give \(machine) fewer CPUs: `ovm vm set \(machine) --vcpus COUNT`")
         case .notEnoughNetwork: return makeRoom(or: "lower the `rate` of the network interfaces: `ovm vm edit \(machine)`")
@@ -67,11 +67,11 @@ extension PlacementRefusal {
         case .domainTypeNotSupported(let type):
             return "Use a server that can run \(type.rawValue) domains, or change the `type` in the vm.cfg: `ovm vm edit \(machine)`."
         case .processorDiffers, .hypervisorOlder:
-            return "To run \(machine) on another server, stop the machine and start it again."
+            return "To move \(machine) anyway, stop the machine and start it again."
         case .storageNotShared:
             return
                 "To migrate \(machine), first replace that disk with a copy in a shared repository. `ovm storage ls` lists the repositories."
-        case .withoutRole: return "The pool needs a server with the role `vm`. To add one, begin with `ovm pool token create`."
+        case .withoutRole: return "The pool needs a server with the role `vm`. To add a server, begin with `ovm pool token create`."
         case .notPreferred, .leftOut, .runsThere, .seenOutside, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
             .repositoryNotSeen, .storageNotMounted:
             return nil

@@ -179,7 +179,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         switch self {
         case .seenOutside(let sighting): "is excluded, because \(sighting.words)"
         case .notPreferred: "is not a preferred server of this virtual machine"
-        case .leftOut: "is assumed to be gone"
+        case .leftOut: "is left out, to show what would happen without it"
         case .inMaintenance: "is in maintenance"
         case .lost: "is unreachable"
         case .stopped: "is unavailable, because its agent is stopped"
@@ -199,7 +199,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
-        case .storageNotSeen(let path): "has no storage that contains \(path)"
+        case .storageNotSeen(let path): "cannot use \(path), because that path is outside the server's storage"
         case .storageNotMounted(let root): "has not mounted the shared storage \(root)"
         case .bridgeMissing(let bridge): "has no bridge \(bridge)"
         case .brokenRule(let conflict): conflict.refusal

@@ -93,7 +93,7 @@ package struct RuleConflict: Hashable, Sendable {
 
     /// The broken soft rule, as a text that follows a server's name.
     package var concession: String {
-        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"
+        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "one of the soft placement rules"
         guard let machines, let partners else { return "does not satisfy \(rule)" }
         switch kind {
         case .antiAffinity: return "does not satisfy \(rule), which asks for this virtual machine to stay apart from \(machines)"

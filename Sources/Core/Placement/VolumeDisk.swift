@@ -69,7 +69,7 @@ extension VolumeDefect {
         case .unfinished(let task): "Wait until the disk is complete: `ovm task watch \(task)`."
         case .copying(let task): "Wait until the copy is complete: `ovm task watch \(task)`."
         case .deleting: "Use another disk for the virtual machine. For details, run `ovm disk show \(volume)`."
-        case .failed: "Use another disk for the virtual machine. To see the cause, run `ovm disk show \(volume)`."
+        case .failed: "Use another disk for the virtual machine. `ovm disk show \(volume)` shows the error."
         }
     }
 }

@@ -67,7 +67,7 @@ extension Server {
         return """
             The agent of server \(name) runs on the wrong computer. The mainboard of this computer has \(words(found)), but the \
             mainboard of server \(name) has \(words(hardware)). \
-            If the system disk is a copy, do not use it. If the system disk was moved, put it back in the original server. \
+            If the system disk is a copy, do not use the copy. If the system disk was moved, put it back in the original computer. \
             If the mainboard was replaced, remove the server with `ovm server remove \(name)`, then join it again with an empty data \
             directory.
             """

@@ -37,6 +37,10 @@ extension PoolState {
             if let excess = excess(of: machine.requirements) {
                 return "\(excess.cause) Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
             }
+            // This one reason excludes every server.
+            if let copy = sightings(of: machine.id).first {
+                return "The virtual machine already runs outside the pool's control, as domain \(copy.domain) on server \(copy.name)."
+            }
             let reasons = Self.reasons(of: shown(decision, to: sight), limit: 3)
             return "No server can take the virtual machine now. \(reasons)`ovm vm explain \(machine.name)` shows all servers."
         case .busy: return "The pool is starting other virtual machines first."
@@ -69,19 +73,19 @@ extension PoolState {
         guard let memory = sizes.map(\.memory).max(), let virtualCPUs = sizes.map(\.virtualCPUs).max() else { return nil }
         let rooms = sizes.map { (memory: $0.memory.count - $0.used.memory.count, virtualCPUs: $0.virtualCPUs - $0.used.virtualCPUs) }
             .filter { $0.memory > 0 && $0.virtualCPUs > 0 }
-        let tooManyCPUs = "\(needs.virtualCPUs) virtual CPUs, but the largest server has room for only \(virtualCPUs)."
         guard needs.memory > memory else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
             let free = rooms.map(\.virtualCPUs).max() ?? virtualCPUs
-            let load = free < virtualCPUs ? " At most \(free) are available now." : ""
-            return ("The virtual machine needs \(tooManyCPUs)\(load)", "--vcpus \(free)")
+            let cause = "The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but no server has room for more than \(free)."
+            return (cause, "--vcpus \(free)")
         }
         // Both values come from one server, so that the smaller machine fits there.
         let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
-        let load = room.memory < memory.count ? " At most \(room.memory) MiB is available now." : ""
-        let cause = "The virtual machine needs \(needs.memory) of memory, but the largest server has only \(memory).\(load)"
+        let limit =
+            room.memory < memory.count ? "no server has room for more than \(room.memory) MiB" : "the largest server has only \(memory)"
+        let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > virtualCPUs else { return (cause, "--memory \(room.memory)M") }
-        return ("\(cause) The virtual machine also needs \(tooManyCPUs)", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")
+        return ("\(cause) The machine also has too many virtual CPUs.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")
     }
 
     /// Refuses a new machine that should start by itself, and never could.
@@ -89,7 +93,7 @@ extension PoolState {
         guard definition.startsWhenReady, let excess = excess(of: definition.requirements) else { return }
         throw Refused(
             .noServerFits,
-            "\(excess.cause) Use `\(excess.option)` or less. To create \(definition.name) without starting it, omit `--start`.")
+            "\(excess.cause) Use `\(excess.option)` or less. Or omit `--start` to create \(definition.name) without starting it.")
     }
 
     /// The reason why a disk keeps the machine from its start, wherever it is. Nil if all of its volumes are complete.

@@ -38,7 +38,7 @@ extension PoolState {
                 .machineStateForbids,
                 """
                 Virtual machine \(machine.name) is \(machine.status.rawValue), but this configuration change is possible only while the \
-                machine is off. \(cure): `ovm vm stop \(machine.name)`.
+                machine is powered off. \(cure): `ovm vm stop \(machine.name)`.
                 """)
         }
         return change.requirements

@@ -19,8 +19,7 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                The agent that received the request is too old to check the configuration. Ask an administrator to update that agent, or \
-                to run this command for you.
+                The agent that received the request is too old to check the configuration. Ask an administrator to update that agent.
                 """)
         }
         let created = Set(plan.map { path(of: $0.volume) })
@@ -42,19 +41,20 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may use \(Self.list(foreign)) as a disk, or choose the following settings: \(Self.list(settings)). \
+                Only an administrator may use \(Self.list(foreign)) as a disk or choose these settings: \(Self.list(settings)). \
                 Ask an administrator to make this change.
                 """)
         }
         let released = self.settings.releasedPaths
-        var sentences = ["Only an administrator may use \(Self.list(foreign)) as a disk."]
-        sentences.append(
-            """
-            Ask an administrator to make this change. Administrators can allow paths outside the repositories with `ovm pool set --release`.
-            """)
-        if !released.isEmpty { sentences.append("You can already use disks in \(Self.list(released)).") }
-        if !repositories.isEmpty { sentences.append("To get a new disk instead, run `ovm disk create`.") }
-        throw Refused(.administratorNeeded, sentences.joined(separator: " "))
+        let cure: String
+        if !released.isEmpty {
+            cure = "Use a disk in \(Self.list(released)) instead, or ask an administrator to make this change."
+        } else if !repositories.isEmpty {
+            cure = "Create a new disk with `ovm disk create`, or ask an administrator to make this change."
+        } else {
+            cure = "Ask an administrator to make this change or to allow the path for all users (`ovm pool set --release`)."
+        }
+        throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")
     }
 
     /// Whether a person may choose everything in a configuration. Such a person is root on every server. A manager is not, and neither is
@@ -70,8 +70,8 @@ extension PoolState {
                 throw Refused(
                     .volumeStateForbids,
                     """
-                    \(volume.subject) is read-only. Set its access mode in the vm.cfg to r, or use a disk that the virtual machine may \
-                    write to.
+                    \(volume.subject) is read-only, but the request asks for write access. Set the access mode in the vm.cfg to `r`, or \
+                    use a writable disk.
                     """)
             }
             switch volume.state {

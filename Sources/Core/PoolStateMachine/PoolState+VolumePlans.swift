@@ -106,12 +106,12 @@ extension PoolState {
                 amount > space.available
             else { continue }
             let held = min(space.reserved, space.free)
-            let reserved = held > .zero ? " Unfinished tasks have reserved the rest of its free space (\(held))." : ""
+            let reserved = held > .zero ? " Another \(held) is reserved for unfinished tasks." : ""
             throw Refused(
                 .storageFull,
                 """
                 This request needs \(amount), but repository "\(repository.name)" has only \(space.available) available.\(reserved) \
-                Delete disks or ISO files there to free space. `ovm storage ls` shows the free space of all repositories.
+                Delete disks or ISO files in that repository. `ovm storage ls` shows the free space of all repositories.
                 """)
         }
     }
@@ -135,7 +135,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                Volume "\(name)" would be too \(size > .zero ? "large" : "small"). \
+                The requested size of volume "\(name)" is too \(size > .zero ? "large" : "small"). \
                 The size must be from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
                 """)
         }

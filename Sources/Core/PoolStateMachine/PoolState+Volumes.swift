@@ -141,10 +141,11 @@ extension PoolState {
     private mutating func approve(_ volume: Volume, _ isApproved: Bool, _ entry: PoolEntry) throws(Refused) {
         if let template = template(having: volume) {
             let (advice, option) = isApproved ? ("Approve the template", "") : ("Withdraw the template's approval", " --withdraw")
+            let failure = isApproved ? "be approved" : "lose its approval"
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) has no approval of its own, because it belongs to template "\(template.name)". \
+                \(volume.subject) cannot \(failure) separately, because it belongs to template "\(template.name)". \
                 \(advice) instead: `ovm template approve \(template.name)\(option)`.
                 """)
         }
@@ -154,7 +155,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be offered to all accounts, because \(reason). Instead, create a template from \(source), \
+                \(volume.subject) cannot be approved for all accounts, because \(reason). Instead, create a template from \(source), \
                 and approve the template.
                 """)
         }

@@ -56,7 +56,7 @@ package struct PoolView: Sendable {
         var shown = server
         shown.strays = server.strays.filter { machine($0.machine) != nil }
         shown.death = server.death.map { DeathDeclaration(boot: $0.boot, ended: []) }
-        if server.obstacle != nil { shown.obstacle = "Server \(server.name) is blocked. Ask an administrator for the reason." }
+        if server.obstacle != nil { shown.obstacle = "Ask an administrator why server \(server.name) cannot connect to the pool." }
         return shown
     }
 

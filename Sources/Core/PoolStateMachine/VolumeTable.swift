@@ -97,8 +97,8 @@ package struct VolumeTable: Sendable {
         if byPath != other.byPath { return "The index of volume paths is wrong." }
         if byRepository != other.byRepository { return "The index of the repositories' volumes is wrong." }
         if reserved != other.reserved { return "The reserved space of the repositories does not add up." }
-        if byGroup != other.byGroup { return "The sizes of the groups' volumes do not add up." }
-        if digest != other.digest { return "The digest of the volumes does not add up." }
+        if byGroup != other.byGroup { return "The stored disk usage of a group differs from the computed usage." }
+        if digest != other.digest { return "The stored digest of the volumes differs from the computed digest." }
         return nil
     }
 }

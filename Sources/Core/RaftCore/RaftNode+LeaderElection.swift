@@ -388,7 +388,8 @@ extension RaftNode {
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
             return effects.append(
-                .notice("This server's data disk hangs. The server remains the master, because no other server votes. Check the disk."))
+                .notice(
+                    "This server's data disk hangs. The server remains the master, because it is the only voting server. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

@@ -292,15 +292,16 @@ extension RaftNode {
             last = entry.term
         }
         guard isWithinBounds(index) else { return "the log entries are out of range" }
-        return last <= leaderTerm ? nil : "a log entry is from a later election term than its sender"
+        return last <= leaderTerm ? nil : "the Raft term of log entry \(index) is higher than the sender's current term"
     }
 
     private func faultInPart(offset: Int, totalSize: Int, count: Int) -> String? {
         guard (0...settings.snapshotBytes).contains(totalSize) else {
             return "the snapshot of the pool's state has the invalid size of \(totalSize) bytes"
         }
-        guard offset >= 0, offset <= totalSize, count <= totalSize - offset else {
-            return "a piece of the pool's state does not fit into the announced total of \(totalSize) bytes"
+        guard offset >= 0 else { return "it has snapshot data at a negative offset" }
+        guard offset <= totalSize, count <= totalSize - offset else {
+            return "it has data beyond the end of a \(totalSize)-byte snapshot"
         }
         return count > 0 || totalSize == 0 ? nil : "it should carry a piece of the pool's state, but is empty"
     }

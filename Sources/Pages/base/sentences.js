@@ -29,7 +29,7 @@ export function withoutCommands(text) {
   if (!HAS_COMMAND.test(text)) return text;
   return (
     text
-      .replace(/Use `--(memory|vcpus) \w+` or less\. To create \S+ without starting it, omit `--start`/, (_, option) =>
+      .replace(/Use `--(memory|vcpus) \w+` or less\. Or omit `--start` to create \S+ without starting it/, (_, option) =>
         option === "memory" ? "Choose less memory" : "Choose fewer virtual CPUs",
       )
       .replace(/,? (?:for example )?with `--(?:soft|group \S+)`/g, "")

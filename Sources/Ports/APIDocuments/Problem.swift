@@ -27,7 +27,7 @@ package struct ProblemDocument: Codable, Hashable, Sendable {
         type = kind.type
         title = kind.title
         status = kind.status
-        detail = "\(cause) \(cure)"
+        detail = cure.isEmpty ? cause : "\(cause) \(cure)"
         self.cure = cure
     }
 
@@ -134,7 +134,7 @@ package enum ProblemKind: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .badRequest: "The request is not valid"
         case .badConfiguration: "The configuration has an error"
-        case .unauthenticated: "A credential is needed"
+        case .unauthenticated: "A valid credential is needed"
         case .forbidden: "Not allowed"
         case .notFound: "Not found"
         case .methodNotAllowed: "Method not allowed"

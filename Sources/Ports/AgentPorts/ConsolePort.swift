@@ -121,10 +121,18 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
     case tooMany(cause: String)
     /// The user may no longer use the console.
     case notAllowed(cause: String)
-    /// A file or a device cannot be used. A retry alone does not help.
+    /// A file, a device or an answer cannot be used. A retry alone does not help. `cause` includes the advice, if there is any.
     case faulty(cause: String)
     /// The connection broke, or the other server did not answer.
     case lost(cause: String)
+
+    /// Creates the failure of a console whose query to the hypervisor failed.
+    package init(_ error: HypervisorError) {
+        switch error {
+        case .unreachable: self = .lost(cause: error.cause)
+        case .invalidAnswer: self = .faulty(cause: error.message)
+        }
+    }
 
     package var cause: String {
         switch self {
@@ -134,7 +142,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         }
     }
 
-    /// The advice.
+    /// The advice. It is empty if no advice fits all causes.
     package var cure: String {
         switch self {
         case .notRunning: "Start the virtual machine, then try again."
@@ -144,10 +152,10 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
             "To turn on console logs, add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on that server. Then reboot the server."
         case .tooMany: "Close another console, or try again later."
         case .notAllowed: "Log in again with an account that may open this console."
-        case .faulty: "Fix the cause, then try again."
+        case .faulty: ""
         case .lost: "Connect again. If that fails, check the virtual machine (`ovm vm ls`) and its server (`ovm server ls`)."
         }
     }
 
-    package var message: String { "\(cause) \(cure)" }
+    package var message: String { cure.isEmpty ? cause : "\(cause) \(cure)" }
 }

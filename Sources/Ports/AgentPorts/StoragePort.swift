@@ -87,9 +87,9 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .refusedBefore(let path, let mark):
             """
-            The disk refused an earlier write to the pool database \(path), so recent changes may be missing. Check the disk. \
-            If the disk is faulty, replace it, remove this server from the pool, and join the server again. \
-            If the disk is healthy, reboot this server to discard cached data. Then delete the file \(mark) and start the agent.
+            The disk refused an earlier write to the pool database \(path), so recent changes may be missing. Check the disk.
+            If the disk is faulty: replace it, remove this server from the pool, and join the server again.
+            If the disk is healthy: reboot this server to discard cached data, then delete \(mark) and start the agent.
             """
         case .schemaTooNew(let found, let supported):
             """

@@ -52,15 +52,38 @@ extension VolumePort {
 /// The content of a repository that the pool did not make.
 package struct RepositorySurvey: Hashable, Sendable {
     package var files: [StoredFile]
-    /// The paths of links, devices, and files with names that no volume can have. Control characters are replaced. At most 1,000.
-    package var unusable: [String]
+    /// The files that cannot be volumes, and the folders that were not read. At most 1,000.
+    package var unusable: [UnusableFile]
     /// Whether there are more files than the limit.
     package var isCut: Bool
 
-    package init(files: [StoredFile], unusable: [String] = [], isCut: Bool = false) {
+    package init(files: [StoredFile], unusable: [UnusableFile] = [], isCut: Bool = false) {
         self.files = files
         self.unusable = unusable
         self.isCut = isCut
+    }
+}
+
+/// A file or folder that the survey of a repository has left out.
+package struct UnusableFile: Hashable, Sendable {
+    /// The reason why the survey has left it out.
+    package enum Fault: Hashable, Sendable {
+        case link
+        /// A device, a pipe or a socket.
+        case special
+        /// The name is too long, or has control characters.
+        case badName
+        case unreadableFolder
+        case deepFolder
+    }
+
+    /// The path in the repository. Control characters are replaced.
+    package var path: String
+    package var fault: Fault
+
+    package init(path: String, fault: Fault) {
+        self.path = path
+        self.fault = fault
     }
 }
 

@@ -23,6 +23,7 @@ package enum ClientError: Error, Hashable, Sendable {
     package static let cureOfNoMaster =
         "If agents are down, start them: `systemctl start ovm-agent`. More than half of the voting servers must be running."
     package static let cureOfOtherVersion = "Check that this computer and the server run the same version of ovm."
+    static let cureOfUnresolvedHost = "Check DNS and /etc/hosts on this computer."
     static let cureOfBug = "Report this as a bug in ovm."
 
     /// The error for a failure of a type that no function of this module throws.
@@ -36,7 +37,8 @@ package enum ClientError: Error, Hashable, Sendable {
         case .unreachable(let cause, let cure):
             ([Self.noMaster] + cause.split(separator: "\n").map(String.init) + [cure].compactMap(\.self)).joined(separator: " ")
         case .outcomeUnknown(let cause):
-            "The outcome of the request is unknown. \(cause) Check whether the change was made. If not, repeat the command."
+            "The outcome of the request is unknown. \(cause) Wait a moment, then check whether the change was made. "
+                + "If not, repeat the command."
         case .problem(let problem):
             problem.commandLineDetail
         case .badAnswer(let cause, let cure):
@@ -79,6 +81,8 @@ package enum ClientError: Error, Hashable, Sendable {
 enum AttemptFailure: Error, Hashable, Sendable {
     /// No part of the request was sent.
     case notSent(cause: String)
+    /// The server's host name has no address. No part of the request was sent.
+    case unresolved(cause: String)
     /// This program refused the server's certificate, or has no key for the server. No part of the request was sent.
     case untrusted(cause: String)
     /// The request was sent at least in part, but no complete answer arrived.
@@ -91,6 +95,12 @@ enum AttemptFailure: Error, Hashable, Sendable {
     /// Classifies the error of a connection that could not be opened.
     init(opening error: any Error) {
         let cause = ConnectionFailureText.text(of: error)
-        self = if case TLSError.certificateRefused = error { .untrusted(cause: cause) } else { .notSent(cause: cause) }
+        if case TLSError.certificateRefused = error {
+            self = .untrusted(cause: cause)
+        } else if ConnectionFailureText.isUnresolvedHost(error) {
+            self = .unresolved(cause: cause)
+        } else {
+            self = .notSent(cause: cause)
+        }
     }
 }

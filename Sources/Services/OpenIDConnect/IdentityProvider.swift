@@ -118,7 +118,7 @@ package actor IdentityProvider: SignOnPort {
     static func failure(ofError error: String) -> SignOnFailure {
         switch error {
         case "access_denied": return .refused(cause: "The identity provider denied the login.")
-        case "invalid_grant": return .refused(cause: "The code for this login has expired or was already used.")
+        case "invalid_grant": return .refused(cause: "This login attempt has expired or was already completed.")
         case "invalid_client", "unauthorized_client":
             return .notConfigured(cause: "The identity provider does not accept the `clientID` or the `clientSecret` in sso.json.")
         default:

@@ -28,7 +28,7 @@ struct KnownProvider: Sendable {
             throw .unsuitable(
                 cause: document.issuer == issuer.description
                     ? "The identity provider has published an address that is not a valid HTTPS address."
-                    : "The issuer that the identity provider reports differs from `issuer` in the server's sso.json.")
+                    : "The identity provider's issuer differs from `issuer` in the server's sso.json.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable
         return KnownProvider(settings: settings, addresses: addresses, keys: keys, readAt: now, client: client)
@@ -55,7 +55,7 @@ struct KnownProvider: Sendable {
 
     func beginDeviceLogin() async throws(SignOnFailure) -> DeviceLogin {
         guard let address = addresses.device else {
-            throw .unsuitable(cause: "The identity provider does not support logins from the command line.")
+            throw .unsuitable(cause: "The identity provider does not support single sign-on from the command line.")
         }
         let begun = try await post(DeviceDocument.self, address, ["scope": settings.scope])
         // The command line shows these texts, and a browser opens the addresses.
@@ -104,7 +104,12 @@ struct KnownProvider: Sendable {
         do throws(WebClient.Failure) {
             answer = try await client.send(to: address, form: form, authorization: authorization)
         } catch {
-            throw .unavailable(cause: SentenceText.of("The identity provider at \(address.server) cannot be used", cause: error.cause))
+            let opening = "The identity provider at \(address.server) cannot be used"
+            switch error.kind {
+            case .temporary: throw .unavailable(cause: SentenceText.of(opening, cause: error.cause))
+            case .untrusted: throw .unsuitable(cause: "\(opening). \(SentenceText.of(error.cause))")
+            case .authoritiesUnreadable: throw .notConfigured(cause: SentenceText.of(error.cause))
+            }
         }
         // An error of OAuth has a document. RFC 6749 §5.2 names the statuses 400 and 401, but Glewlwyd answers with 403.
         guard [200, 400, 401, 403].contains(answer.status) else {

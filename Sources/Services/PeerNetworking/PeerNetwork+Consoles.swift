@@ -15,7 +15,7 @@ extension PeerNetwork: ConsoleGateway {
             throw .lost(cause: "The address of the virtual machine's server is not known yet.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw .lost(cause: "The stored address of server \(peer.name) is not valid (\(peer.address)).")
+            throw .faulty(cause: "The address \"\(peer.address)\" of server \(peer.name) does not have the form HOST:PORT.")
         }
         let loop = configuration.consoleLoops.next()
         let call = PeerConsoleCall(

@@ -21,7 +21,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
     var message: String {
         switch self {
         case .closing: "this agent is stopping"
-        case .tooManyStrangers: "too many handshakes were unfinished, so the oldest connection was closed"
+        case .tooManyStrangers: "too many handshakes were unfinished, and this connection was the oldest"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
         case .notAMember(let server): "server number \(server) is not a current member of the pool"
@@ -30,8 +30,11 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherGeneration(true, let name):
             "server \(name) reports that `ovm pool recover` has locked this agent out of the pool"
         case .anotherGeneration(false, let name):
-            "server \(name) is locked out, because an operator has run `ovm pool recover`. Join \(name) again with an empty data directory"
-        case .replaced: "a newer connection replaced this one"
+            """
+            server \(name) is locked out of the pool, because an operator has run `ovm pool recover`. \
+            The agent's log on \(name) explains how to rejoin the pool
+            """
+        case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
         case .unreadableFrame(let reason): "this agent cannot read what the other side sent. \(reason)"

@@ -34,9 +34,14 @@ package struct AgentUnit: Sendable {
         if let reason = systemctl.run(["enable", "--now", Self.name]) { throw Self.notStarted(reason) }
     }
 
-    private static func notStarted(_ reason: String) -> SetupError {
-        .invalid(
+    private static func notStarted(_ reason: Systemctl.Failure) -> SetupError {
+        let firstStep: String =
+            switch reason {
+            case .notRun: "Check that systemctl works"
+            case .ended: "Look at `journalctl -u \(name)`"
+            }
+        return .invalid(
             cause: "This server is now a member of the pool, but its agent was not started, because \(reason).",
-            cure: "Look at `journalctl -u \(name)`, then run `systemctl enable --now \(name)`.")
+            cure: "\(firstStep), then run `systemctl enable --now \(name)`.")
     }
 }

@@ -117,15 +117,16 @@ extension PoolRecover {
         let others = recovery.lostServers.map(\.name.text).joined(separator: ", ")
         let time = QuantityText.time(APITime(milliseconds: recovery.lastChange.milliseconds))
         return """
-            Pool "\(poolName)" will start again on server \(recovery.server.name) alone, without \(others).
-            Changes that only the other servers had will be lost.
-            The other servers have \(recovery.machinesElsewhere) of the virtual machines. These machines stay Unknown until you declare \
-            their servers dead.
-            Never start the agents of the other servers with their old data. Remove these servers from the pool, then join them again.
-            The data of this server has term \(recovery.lastTerm) and index \(recovery.lastIndex). The last change was at \(time).
-            If several servers still work, first find the one with the newest data. Run this command on each, and press Enter at the \
-            prompt to change nothing. Then recover only on the server with the highest term. If the terms are equal, choose the server \
-            with the highest index.
+            If several servers still work, first find the one with the newest data, and recover only there:
+              Run `ovm pool recover` on each server. Note its term and index, then press Enter to cancel.
+              Choose the server with the highest term. If the terms are equal, choose the highest index.
+              This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
+
+            If you continue, pool "\(poolName)" will start again on server \(recovery.server.name) alone, without \(others).
+              Changes that only the other servers had will be lost.
+              Their virtual machines (\(recovery.machinesElsewhere) in total) stay Unknown until you declare those servers dead.
+              Never start the agents of those servers with their old data.
+
 
             """
     }

@@ -100,7 +100,7 @@ package struct ServerSetup: Sendable {
             bytes = try APIJSON.encode(file)
         } catch {
             throw .invalid(
-                cause: "ovm cannot create the content of \(directory.poolFile) (\(error)).", cure: "Report this as a bug in ovm.")
+                cause: "An internal error (\(error)) occurred while preparing \(directory.poolFile).", cure: "Report this as a bug in ovm.")
         }
         do { try directory.write(Array(bytes), to: directory.poolFile) } catch { throw .environment(error) }
     }

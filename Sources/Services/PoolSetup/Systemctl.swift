@@ -5,15 +5,28 @@ struct Systemctl: Sendable {
     static let standardPath = "/usr/bin/systemctl"
     let program: String
 
+    /// The reason of a failure. Its description is part of a sentence.
+    enum Failure: Sendable, CustomStringConvertible {
+        case notRun(program: String)
+        case ended(status: Int32)
+
+        var description: String {
+            switch self {
+            case .notRun(let program): "ovm could not run \(program)"
+            case .ended(let status): "systemctl ended with status \(status)"
+            }
+        }
+    }
+
     /// Runs systemctl and waits for its end.
     ///
-    /// - Returns: the reason of a failure, as part of a sentence; nil after a success.
-    func run(_ arguments: [String]) -> String? {
+    /// - Returns: nil after a success.
+    func run(_ arguments: [String]) -> Failure? {
         let process = Process()
         process.executableURL = URL(filePath: program)
         process.arguments = arguments
-        do { try process.run() } catch { return "ovm could not start \(program)" }
+        do { try process.run() } catch { return .notRun(program: program) }
         process.waitUntilExit()
-        return process.terminationStatus == 0 ? nil : "systemctl ended with status \(process.terminationStatus)"
+        return process.terminationStatus == 0 ? nil : Failure.ended(status: process.terminationStatus)
     }
 }

@@ -133,7 +133,7 @@ struct DeviceRouteTests {
             ("DELETE", "/v1/vms/web01/interfaces/2", "", 404, "There is no interface"),
             ("PUT", "/v1/vms/web01/cds/xvda", #"{"path": "/OVS/a.iso"}"#, 404, "Choose one of these: hdc"),
             ("PUT", "/v1/vms/web01/cds/hdc", #"{"path": "a.iso"}"#, 422, "begins with a slash"),
-            ("PUT", "/v1/vms/web01/cds/hdc", #"{"path": ""}"#, 400, "To eject a CD, send DELETE"),
+            ("PUT", "/v1/vms/web01/cds/hdc", #"{"path": ""}"#, 400, "To eject a CD, use the HTTP method DELETE"),
             ("DELETE", "/v1/vms/web01/disks/xvda?force=yes", "", 400, "false or true"),
             ("DELETE", "/v1/vms/web09/disks/xvda", "", 404, "virtual machine"),
         ])

@@ -88,8 +88,8 @@ struct ProcessorRouteTests {
         #expect(
             warnings == [
                 """
-                Virtual machines started on alpha cannot migrate live to gamma, whose CPUs lack fma, lzcnt, 3dnowpf, xsavec, xgetbv1, \
-                xsaves, tsc-adj, bmi1, avx2, bmi2, invpcid, rtm and 11 more features.
+                If a virtual machine was started on alpha, it cannot migrate live to gamma, whose CPUs lack fma, lzcnt, 3dnowpf, \
+                xsavec, xgetbv1, xsaves, tsc-adj, bmi1, avx2, bmi2, invpcid, rtm and 11 more features.
                 """
             ])
     }
@@ -105,8 +105,14 @@ struct ProcessorRouteTests {
 
         #expect(
             other.warnings?.suffix(2) == [
-                "Virtual machines started on beta cannot migrate live to gamma, whose CPUs are from another vendor (AuthenticAMD).",
-                "Virtual machines started on gamma cannot migrate live to beta, whose CPUs are from another vendor (GenuineIntel).",
+                """
+                If a virtual machine was started on beta, it cannot migrate live to gamma, \
+                whose CPUs are from another vendor (AuthenticAMD).
+                """,
+                """
+                If a virtual machine was started on gamma, it cannot migrate live to beta, \
+                whose CPUs are from another vendor (GenuineIntel).
+                """,
             ])
         #expect(other.warnings?.count == 4)
         #expect(none.warnings == nil && silent.warnings == nil)

@@ -17,7 +17,7 @@ struct PackageManifest {
         for line in text.split(whereSeparator: \.isNewline) where !line.allSatisfy(\.isWhitespace) {
             guard let match = line.wholeMatch(of: #/\s*([A-Za-z0-9-]+)\s*\((.+)\)\s*=\s*([0-9A-Fa-f]+)\s*/#),
                 let algorithm = RunningDigest.Algorithm(rawValue: match.output.1.lowercased().filter { $0 != "-" })
-            else { throw manifest.refusal("has the line \"\(PlainText.shown(line))\", which is not a checksum", Self.advice) }
+            else { throw manifest.refusal("in the OVA file has an invalid checksum line: \"\(PlainText.shown(line))\"", Self.advice) }
             entries.append((algorithm, String(match.output.2), match.output.3.lowercased()))
         }
         self.entries = entries
@@ -44,5 +44,5 @@ struct PackageManifest {
         }
     }
 
-    private static let advice = "Upload the whole OVA file again, or export the machine again."
+    private static let advice = "Upload the OVA file again, or export the machine again."
 }

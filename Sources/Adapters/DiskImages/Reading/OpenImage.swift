@@ -17,7 +17,7 @@ final class OpenImage: ByteSource {
             throw VolumeError(
                 .other,
                 """
-                The server cannot read its copy of \(PlainText.shown(name)), because that copy is not a regular file. \
+                The server cannot read the upload \(PlainText.shown(name)), because it is not stored as a regular file. \
                 Run `ovm storage check`, then try again.
                 """
             )

@@ -45,7 +45,8 @@ struct Sandbox: Sendable {
         let child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()))
         switch try child.run(check: check, onOutput: onOutput) {
         case .success(let end): try Self.check(end, of: job.program)
-        case .failure(let failure): throw .system("run \(job.program)", failure.code, check: "the server")
+        case .failure(let failure):
+            throw .system("start the sandbox for \(job.program)", failure.code, check: "the sandbox's program \(words[0])")
         }
     }
 

@@ -30,14 +30,21 @@ extension FolderEngine {
                 let inner: OpenFolder?
                 do throws(StorageStop) { inner = try folder.folder(name) } catch {
                     // For example lost+found on a file server that trusts no foreign root.
-                    survey.addUnusable(prefix + Self.printable(name))
+                    survey.addUnusable(prefix + Self.printable(name), .unreadableFolder)
                     continue
                 }
                 if let inner { try look(in: inner, prefix: "\(prefix)\(name)/", depth: depth + 1, &survey) }
             } else {
-                survey.addUnusable(prefix + Self.printable(name))
+                survey.addUnusable(prefix + Self.printable(name), Self.fault(of: name, status))
             }
         }
+    }
+
+    /// The reason why the survey neither lists a file nor opens a folder.
+    private static func fault(of name: String, _ status: FileStatus) -> UnusableFile.Fault {
+        if status.isLink { return .link }
+        guard status.isFile || status.isFolder else { return .special }
+        return VolumeFile.isAllowed(name) ? .deepFolder : .badName
     }
 
     private static func printable(_ name: String) -> String {
@@ -70,7 +77,7 @@ extension FolderEngine {
 extension RepositorySurvey {
     private static let mostUnusable = 1_000
 
-    fileprivate mutating func addUnusable(_ path: String) {
-        if unusable.count < Self.mostUnusable { unusable.append(path) }
+    fileprivate mutating func addUnusable(_ path: String, _ fault: UnusableFile.Fault) {
+        if unusable.count < Self.mostUnusable { unusable.append(UnusableFile(path: path, fault: fault)) }
     }
 }

@@ -70,6 +70,7 @@ struct FileStatus: Hashable, Sendable {
     let inode: UInt64
     let isFile: Bool
     let isFolder: Bool
+    let isLink: Bool
     let bytes: Int64
     let allocatedBytes: Int64
     /// The last change of the content, by the clock of the file server.
@@ -81,6 +82,7 @@ struct FileStatus: Hashable, Sendable {
         inode = UInt64(status.st_ino)
         isFile = status.st_mode & S_IFMT == S_IFREG
         isFolder = status.st_mode & S_IFMT == S_IFDIR
+        isLink = status.st_mode & S_IFMT == S_IFLNK
         bytes = Int64(status.st_size)
         allocatedBytes = min(max(Int64(status.st_blocks), 0), 1 << 50) * 512
         modified = Self.time(status.st_mtim)

@@ -26,7 +26,7 @@ struct FileDownload {
                 throw .other(
                     url == self.url
                         ? "The download address is not valid. It must begin with http:// or https://, and have only ASCII and no spaces."
-                        : "The web server redirects to an unsupported address. Download the file to your computer, then upload it.")
+                        : "The download was redirected to an unsupported address. Download the file to your computer, then upload it.")
             }
             let addresses = try DownloadAddress.addresses(of: host, allowingLocal: settings.allowsLocalDownloads)
             switch try fetch(url, from: addresses.prefix(Self.mostAddresses), into: draft) {

@@ -26,7 +26,7 @@ package struct ConsoleLogFolder: Sendable {
     package func tail(of machine: VirtualMachineID) throws(ConsoleFailure) -> [UInt8] {
         try Self.claiming.withLock { _ throws(ConsoleFailure) in
             guard let claim = claims.first(where: { $0.machine == machine }) else {
-                throw .noLog(cause: "The virtual machine's server has no console log for it in \(path).")
+                throw .noLog(cause: "The virtual machine has no console log in \(path) on its server.")
             }
             let files = files(ofDomainNamed: claim.name)
             return try ConsoleLogFile.tail(of: files.max { (Self.time(of: $0) ?? 0) < (Self.time(of: $1) ?? 0) } ?? files[0])

@@ -20,8 +20,8 @@ package struct ReleasedStorage: Sendable {
             guard let target = Self.resolved(path) else { continue }
             guard paths.compactMap(Self.resolved).contains(where: { StoragePath.isAt(target, orBelow: $0) }) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is a link to a file outside the folders that users may use.",
-                    cure: "Only an administrator can attach that file, by its real path.")
+                    cause: "The disk \(path) is a link to a file that users are not allowed to attach.",
+                    cure: "Ask an administrator to attach that file directly.")
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(

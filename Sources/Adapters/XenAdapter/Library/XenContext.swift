@@ -26,7 +26,7 @@ final class XenContext {
         guard code == 0, let context else {
             let cause = log.cause
             logger.deallocate()
-            throw XenFailure("initialize libxl", code: code, name: Self.name(of: code, library), log: cause)
+            throw XenFailure("initialize libxl", code: code, name: Self.name(of: code, library), log: cause, subject: "The agent")
         }
         handle = context
         library.libxl.libxl_childproc_setmode(context, ovm_childproc(), nil)

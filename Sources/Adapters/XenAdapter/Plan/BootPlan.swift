@@ -25,7 +25,7 @@ package struct BootPlan: Hashable, Sendable {
             if let firmware = keys.text("firmware") { try useFirmware(firmware) }
             guard kernel != nil || bootloader != nil else {
                 throw XenRefusal(
-                    cause: "This \(type.rawValue) machine has no kernel to boot.",
+                    cause: "A \(type.rawValue) machine needs a kernel.",
                     cure: "Set `kernel`, or add `bootloader = \"pygrub\"` to use the kernel on the machine's disk.")
             }
         }

@@ -123,8 +123,8 @@ package struct InterfacePlan: Hashable, Sendable {
         guard let script, script.split(separator: "/").last == "vif-openvswitch", let bridge else {
             keys.warn(
                 "vif", element: index,
-                "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored. Connect the interface to a bridge "
-                    + "that is already on this VLAN. Xen sets the VLAN itself only with `script=vif-openvswitch`.")
+                "The VLAN \(ForeignText.shown(vlan, longest: 40)) of interface \(index) is ignored, because Xen supports VLANs "
+                    + "only with `script=vif-openvswitch`. Connect the interface to a bridge that is already on this VLAN.")
             return
         }
         self.bridge = "\(bridge).\(vlan)"

@@ -73,7 +73,9 @@ package struct DisplayPlan: Hashable, Sendable {
             guard !value.isEmpty else { continue }
             if !set(word, value) {
                 let shown = ForeignText.shown(word, longest: 40)
-                keys.warn("vfb", element: index, "The parameter `\(shown)` in `vfb` is ignored. Its name or its value is not supported.")
+                let isKnown = ["type", "vnc", "sdl", "opengl", "vncunused", "vncdisplay"].contains(word)
+                let reason = isKnown ? "its value is not valid" : "ovm does not support it"
+                keys.warn("vfb", element: index, "The parameter `\(shown)` in `vfb` is ignored, because \(reason).")
             }
         }
     }

@@ -107,7 +107,7 @@ package struct HardwarePlan: Hashable, Sendable {
         if !screens.framebuffers.isEmpty {
             keys.warn(
                 "vfb",
-                "The key `vfb` is ignored, because an hvm machine has only one screen. `sdl` or a `vnc*` key already defines that screen.")
+                "The key `vfb` is ignored, because `sdl` or a `vnc*` key already defines a screen. An hvm machine has only one screen.")
         }
         return screens.top
     }

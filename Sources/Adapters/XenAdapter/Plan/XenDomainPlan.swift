@@ -83,7 +83,7 @@ package struct XenDomainPlan: Hashable, Sendable {
                 configuration, name: settings.name, uuid: UniqueIdentifier(high: 0, low: 0), requirements: requirements
             ).warnings
         } catch {
-            return [XenWarning(key: "name", line: 1, column: 1, sentence: "Xen cannot run this machine. \(error.message)")]
+            return [XenWarning(key: "name", line: 1, column: 1, sentence: "The virtual machine cannot start. \(error.message)")]
         }
     }
 

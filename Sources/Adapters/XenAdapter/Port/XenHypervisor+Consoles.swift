@@ -21,7 +21,7 @@ extension XenHypervisor: ConsolePort {
             }
             guard let address else { throw .noDisplay(cause: "The virtual machine has no display.") }
             return try await Self.connect(to: address)
-        case .log: throw .faulty(cause: "A console log cannot be opened as a console.")
+        case .log: throw .faulty(cause: "A console log cannot be opened as a console. Report this as a bug in ovm.")
         }
     }
 
@@ -38,7 +38,7 @@ extension XenHypervisor: ConsolePort {
         do throws(HypervisorError) {
             return try await look("find the \(console) of domain \(domain)", work)
         } catch {
-            throw .lost(cause: error.cause)
+            throw ConsoleFailure(error)
         }
     }
 

@@ -26,7 +26,9 @@ extension XenHypervisor {
                 do throws(FileFailure) { return try file.syncName() } catch { throw XenFailure(what, reason: error.reason) }
             }
             try unsuspend(domain, what, context)
-            throw XenFailure(what, reason: "The agent's process ended during the suspend. The guest is running again. Repeat the suspend.")
+            throw XenFailure(
+                what,
+                reason: "The agent exited before it had saved the memory. The virtual machine is running again. Repeat the suspend.")
         }
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)

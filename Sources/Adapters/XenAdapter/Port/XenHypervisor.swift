@@ -127,11 +127,22 @@ package final class XenHypervisor: HypervisorPort {
             case .createPaused(let specification): specification.image == nil ? builders : imagers
             default: performers
             }
-        let result = await run(what, on: threads) { context throws(XenFailure) in try self.carryOut(operation, context) }
+        let result = await run(what, on: threads) { context throws(XenFailure) in try self.outcome(of: operation, context) }
         guard case .destroy(let domain) = operation, result == .done else { return result }
         return await run("sync the disks of domain \(domain)", on: settlers) { _ throws(XenFailure) in
             try self.settleDisks(of: domain)
             return .done
+        }
+    }
+
+    /// Carries out an operation. If the pool's report names the failed operation, the agent's own failure gives only its reason.
+    private func outcome(of operation: DomainOperation, _ context: XenContext) throws(XenFailure) -> DomainOperationResult {
+        do throws(XenFailure) { return try carryOut(operation, context) } catch {
+            guard error.code == nil, error.action == operation.words else { throw error }
+            switch operation {
+            case .createPaused, .unpause, .suspend, .dumpCore: return .failed(cause: error.reason)
+            default: throw error
+            }
         }
     }
 
@@ -158,7 +169,7 @@ package final class XenHypervisor: HypervisorPort {
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut, .cancelled:
-                return .failed(cause: "The agent gave up its request to \(what). Xen may still carry out the request.")
+                return .failed(cause: "The agent stopped waiting for Xen to \(what). Xen may still complete the operation.")
             }
         }
     }
@@ -193,10 +204,9 @@ package final class XenHypervisor: HypervisorPort {
 extension CallEnd {
     fileprivate func hypervisorError(_ what: String) -> HypervisorError {
         switch self {
-        case .refused:
-            .unreachable(reason: "The agent cannot \(what), because earlier calls to Xen are stuck.", advice: XenHypervisor.checkXen)
+        case .refused: .unreachable(reason: "The agent's earlier calls to Xen are stuck.", advice: XenHypervisor.checkXen)
         case .timedOut: .unreachable(reason: "Xen took too long to \(what).", advice: XenHypervisor.checkXen)
-        case .cancelled: .unreachable(reason: "The agent cancelled its request to \(what).")
+        case .cancelled: .unreachable(reason: "The agent stopped waiting for Xen to \(what).")
         }
     }
 }

@@ -46,7 +46,7 @@ extension DiskSpecificationReader {
                 cure: "Write a name such as xvda, hdc, sda1 or d0p1.")
         }
         if !Self.looksLikeDevice(device) {
-            note("xl may refuse the virtual device \(DisplayText.quoted(device)). Write a name such as xvda, hdc, sda1 or d0p1.")
+            note("The device name \(DisplayText.quoted(device)) is not standard. Write a name such as xvda, hdc, sda1 or d0p1.")
         }
         if given.contains(.virtualDevice) && disk.virtualDevice != device { throw refuseSecond("virtual device", device) }
         given.insert(.virtualDevice)

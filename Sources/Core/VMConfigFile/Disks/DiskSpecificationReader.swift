@@ -147,7 +147,10 @@ struct DiskSpecificationReader {
         } else {
             throw refusal(
                 cause: "The disk has an extra parameter, \(DisplayText.quoted(value)).",
-                cure: "A disk has the form TARGET,FORMAT,VDEV,ACCESS. If your path contains a comma, put target=PATH at the end instead.")
+                cure: """
+                    Write the disk as PATH,FORMAT,VDEV,ACCESS. \
+                    If the path contains a comma, write format=FORMAT,vdev=VDEV,access=ACCESS,target=PATH.
+                    """)
         }
     }
 

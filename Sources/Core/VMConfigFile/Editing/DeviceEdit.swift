@@ -95,13 +95,18 @@ extension DomainConfiguration {
 
     /// Reads the new text back, to check that it has the intended meaning.
     private static func prove(_ text: String, _ settings: DomainSettings) throws(DeviceEditRefusal) {
+        let limit = ConfigurationLimits.listElements
+        guard settings.disks.count <= limit, settings.interfaces.count <= limit else {
+            let devices = settings.disks.count > limit ? "disks" : "interfaces"
+            throw DeviceEditRefusal(
+                kind: .malformed, cause: "The virtual machine already has the maximum of \(limit) \(devices).",
+                cure: "Detach one of them first.")
+        }
         let again: DomainConfiguration
         do throws(DomainConfigurationError) {
             again = try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
-            throw DeviceEditRefusal(
-                kind: .malformed, cause: "This change would make the vm.cfg invalid. \(error.cause)",
-                cure: "Change the device's values, or edit the vm.cfg with `ovm vm edit`.")
+            throw DeviceEditRefusal(kind: .malformed, cause: "This change would make the vm.cfg invalid. \(error.cause)", cure: error.cure)
         }
         guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
             throw DeviceEditRefusal(

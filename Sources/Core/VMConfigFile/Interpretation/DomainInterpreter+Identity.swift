@@ -81,7 +81,10 @@ extension DomainInterpreter {
         let type = try text("OVM_domain_type")
         if let type, type.value.utf8.starts(with: "xen_hvm".utf8), domainType == .paravirtualized {
             warnings.add(
-                "`OVM_domain_type` is \(DisplayText.quoted(type.value)), but the domain is pv. Write type = \"hvm\" if it should be hvm.",
+                """
+                `OVM_domain_type` is \(DisplayText.quoted(type.value)), but this vm.cfg describes a PV guest. \
+                For an HVM guest, write type = "hvm".
+                """,
                 at: type.position)
         }
         oracle.domainType = type?.value

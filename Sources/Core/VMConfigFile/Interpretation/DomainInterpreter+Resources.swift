@@ -72,8 +72,12 @@ extension DomainInterpreter {
         case .softReset: counted = .reboot
         }
         guard actions[event: event] != actions.action(on: counted) else { return }
+        let condition = event == .watchdog ? "If the watchdog fires" : "If the guest requests a soft reset"
         warnings.add(
-            "The pool does not support \(event.key) = \(DisplayText.quoted(value)). For this event, the pool uses `\(counted.key)`.",
+            """
+            The pool does not support \(event.key) = \(DisplayText.quoted(value)). \
+            \(condition), the pool takes the action that is set in `\(counted.key)`.
+            """,
             at: position)
     }
 
@@ -81,8 +85,8 @@ extension DomainInterpreter {
     private static func deed(insteadOf action: DomainAction) -> String? {
         switch action {
         case .destroy, .restart, .preserve, .coredumpDestroy, .coredumpRestart: nil
-        case .renameRestart: "For this event, the pool restarts the machine without keeping the old domain"
-        case .softReset: "For this event, the pool restarts the machine"
+        case .renameRestart: "The pool does a normal restart instead, and does not keep the old domain"
+        case .softReset: "The pool does a normal restart instead"
         }
     }
 }

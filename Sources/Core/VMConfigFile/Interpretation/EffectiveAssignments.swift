@@ -57,9 +57,11 @@ struct EffectiveAssignments {
                     cure: "Use += only between two lists or two strings.")
             }
             guard elements.count <= ConfigurationLimits.listElements, text.utf8.count <= ConfigurationLimits.stringBytes else {
-                throw DomainConfigurationError(
-                    file: file, at: part.position, cause: "This += makes `\(part.key)` too long.",
-                    cure: "Use at most \(ConfigurationLimits.listElements) elements or \(ConfigurationLimits.stringBytes) bytes.")
+                let cause =
+                    elements.isEmpty
+                    ? "With this line, the string `\(part.key)` is longer than \(ConfigurationLimits.stringBytes) bytes."
+                    : "With this line, the list `\(part.key)` has more than \(ConfigurationLimits.listElements) elements."
+                throw DomainConfigurationError(file: file, at: part.position, cause: cause, cure: "Shorten it.")
             }
         }
         if case .list = first.content { return ConfigurationValue(.list(elements), at: first.position) }

@@ -128,8 +128,8 @@ struct OracleRepositoryReader {
             report(
                 configuration,
                 """
-                \(machine) uses \(DisplayText.printable(target)), which is missing in this repository. Restore the file, or adopt the \
-                repository that has the file.
+                \(machine) uses \(DisplayText.printable(target)), but the repository at \(DisplayText.printable(location)) has no such \
+                file. If the file is in another repository, adopt that one too. Otherwise, restore the file.
                 """)
             return nil
         }

@@ -146,7 +146,7 @@ struct AgentProcess {
 
     private func countRuns() async {
         await RunCounter(of: directory).keepCounting { error in
-            log.error("The run counter, which detects old copies of the data directory, was not updated. \(error.message)")
+            log.error("\(error.withoutGeneralAdvice) The agent keeps running, and retries every minute.")
         }
     }
 

@@ -16,7 +16,7 @@ struct AgentRunCommand: AsyncParsableCommand {
             After the server boots, the agent waits up to 5 minutes for Xen. If Xen is still not ready, the agent stops with exit status 1.
 
             Exit status 0: the agent stopped normally.
-            Exit status 1: an error stopped the agent. The last line of the output shows the error. Fix the cause before you restart the \
+            Exit status 1: an error stopped the agent. The end of the output shows the error. Fix the cause before you restart the \
             agent.
 
               ovm agent run

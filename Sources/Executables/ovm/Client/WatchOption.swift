@@ -27,7 +27,7 @@ enum WatchRhythm: Hashable, Sendable, CustomStringConvertible {
     /// The parser also passes a name that follows `--watch`, as in `ovm vm show --watch web01`.
     init(wordAfterWatch word: String) throws {
         if word.first?.isLetter == true, QuantityText.seconds(word) == nil {
-            throw ValidationError("--watch took \(word) as its interval. If \(word) is a name, put it before --watch.")
+            throw ValidationError("Enter an interval, such as 5s. If you want to watch \(word), put that name before --watch.")
         }
         try self.init(text: word)
     }

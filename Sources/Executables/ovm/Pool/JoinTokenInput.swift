@@ -15,7 +15,8 @@ enum JoinTokenInput {
         }
         let token = text.trimmingCharacters(in: .whitespacesAndNewlines)
         guard !token.isEmpty else {
-            Console.complain("No token was given. Run `ovm pool token create` on a server of the pool, then type or pipe its output here.")
+            Console.complain(
+                "No token was given. Run `ovm pool token create` on a server of the pool. Then repeat `ovm pool join` with that token.")
             throw ExitCode(1)
         }
         return token

@@ -11,6 +11,8 @@ struct Attempts {
     private var causes: [String] = []
     /// The number of servers in this round that this client does not trust.
     private var untrusted = 0
+    /// The number of servers in this round whose host name has no address.
+    private var unresolved = 0
     /// The servers that found no master in this round, in order.
     private(set) var masterless: [NetworkAddress] = []
     /// The reason why an earlier attempt may have been carried out. Only a later answer removes this doubt, not a later refusal.
@@ -68,6 +70,9 @@ struct Attempts {
         switch failure {
         case .notSent(let cause):
             record(cause, at: address)
+        case .unresolved(let cause):
+            record(cause, at: address)
+            unresolved += 1
         case .untrusted(let cause):
             record(cause, at: address)
             untrusted += 1
@@ -96,6 +101,7 @@ struct Attempts {
         }
         causes = []
         untrusted = 0
+        unresolved = 0
         masterless = []
         limit = nil
         self.pause = nil
@@ -105,8 +111,10 @@ struct Attempts {
         if let doubt, !isReading { return .outcomeUnknown(cause: doubt) }
         if let limit { return .problem(limit) }
         guard !causes.isEmpty else { return .unreachable(cause: "The list of servers in the pool file is empty.", cure: nil) }
-        // Starting an agent does not help if this client does not trust its server.
-        return .unreachable(cause: causes.joined(separator: "\n"), cure: untrusted == causes.count ? nil : ClientError.cureOfNoMaster)
+        let cause = causes.joined(separator: "\n")
+        // Starting an agent does not help if this client cannot find its server, or does not trust it.
+        guard untrusted + unresolved == causes.count else { return .unreachable(cause: cause, cure: ClientError.cureOfNoMaster) }
+        return .unreachable(cause: cause, cure: unresolved > 0 ? ClientError.cureOfUnresolvedHost : nil)
     }
 
     /// Adds the line of one server. A line break in the server's own text is escaped.

@@ -16,9 +16,15 @@ enum ConnectionFailureText {
         }
     }
 
+    /// Whether a connection failed because its host name has no address.
+    static func isUnresolvedHost(_ error: any Error) -> Bool {
+        guard let error = error as? NIOConnectionError, error.connectionErrors.isEmpty else { return false }
+        return error.dnsAError != nil || error.dnsAAAAError != nil
+    }
+
     private static func text(of failure: AttemptFailure) -> String {
         switch failure {
-        case .notSent(let cause), .untrusted(let cause), .lost(let cause): cause
+        case .notSent(let cause), .unresolved(let cause), .untrusted(let cause), .lost(let cause): cause
         case .tooLarge(let limit): "the answer is longer than \(limit) bytes"
         case .cancelled: "the request was cancelled"
         }
@@ -26,6 +32,6 @@ enum ConnectionFailureText {
 
     private static func text(of error: NIOConnectionError) -> String {
         if let first = error.connectionErrors.first { return text(of: first.error) }
-        return error.dnsAError == nil && error.dnsAAAAError == nil ? "the connection failed" : "the host name \(error.host) is unknown"
+        return isUnresolvedHost(error) ? "the host name \(error.host) cannot be resolved" : "the connection failed"
     }
 }

@@ -57,6 +57,9 @@ package enum FirstContact {
         } catch {
             identity.fail(error)
             let failure = SentenceText.of("\(address) cannot be reached", cause: ConnectionFailureText.text(of: error))
+            if ConnectionFailureText.isUnresolvedHost(error) {
+                throw .taskFailed(cause: "\(failure) Check the spelling, DNS and /etc/hosts.")
+            }
             throw .taskFailed(cause: "\(failure) Check the address and the port, and that the server's agent is running.")
         }
         defer { channel.close(promise: nil) }

@@ -23,7 +23,7 @@ final class HTTPConnection: Sendable {
     /// Connects, and waits for the TLS handshake.
     ///
     /// - Parameter tls: nil for a connection without TLS. A server of the pool always needs it.
-    /// - Throws: `.notSent`, `.untrusted` or `.cancelled`.
+    /// - Throws: `.notSent`, `.unresolved`, `.untrusted` or `.cancelled`.
     static func open(
         _ address: NetworkAddress, tls: TLSContext?, limits: ClientLimits, group: any EventLoopGroup
     ) async throws(AttemptFailure) -> HTTPConnection {

@@ -8,7 +8,20 @@ import OpenSSLTransport
 package actor WebClient {
     /// The reason why a request failed, as part of a sentence.
     package struct Failure: Error, Hashable, Sendable {
+        /// Only a `temporary` failure can end without a change of the settings.
+        package enum Kind: Hashable, Sendable { case temporary, untrusted, authoritiesUnreadable }
+
         package let cause: String
+        package let kind: Kind
+
+        init(_ error: any Error) {
+            cause = ConnectionFailureText.text(of: error)
+            switch error {
+            case AttemptFailure.untrusted: kind = .untrusted
+            case TLSError.authoritiesUnreadable: kind = .authoritiesUnreadable
+            default: kind = .temporary
+            }
+        }
     }
 
     private let authorities: String?
@@ -46,7 +59,7 @@ package actor WebClient {
             let (answer, body) = try await connection.exchange(head, body: form.map { ByteBuffer(string: $0) }, limits: limits)
             return (Int(answer.status.code), body)
         } catch {
-            throw Failure(cause: ConnectionFailureText.text(of: error))
+            throw Failure(error)
         }
     }
     private func context(for address: WebAddress) throws(TLSError) -> TLSContext? {

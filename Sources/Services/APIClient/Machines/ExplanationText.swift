@@ -38,7 +38,7 @@ package enum ExplanationText {
         guard let chosen = check.chosen else { return "\(check.machine) cannot migrate, because no other server can run it." }
         return """
             \(check.machine) can migrate from \(check.from) to \(chosen)\
-            \(check.isLive ? " while it runs" : ". It will be paused during the migration").
+            \(check.isLive ? " while it runs" : ". It will be paused for the whole migration").
             """
     }
 
@@ -47,7 +47,8 @@ package enum ExplanationText {
         // The pool will refuse this migration, and gives the reason itself.
         guard check.obstacle == nil else { return [] }
         let pause = """
-            \(check.machine) will be paused during the migration. Server \(check.from) does not support live migration of this guest type.
+            Warning: \(check.machine) will be paused for the whole migration. \
+            Server \(check.from) does not support live migration of this guest type.
             """
         let broken = check.servers.first { $0.server == check.chosen }?.brokenRules ?? []
         return (check.isLive ? [] : [pause]) + broken.map { "Warning for \(check.machine): server \($0.message)" }

@@ -41,7 +41,7 @@ package enum MachineText {
         list.add("owner", machine.owner)
         list.add("group", machine.group)
         list.add("server", machine.server)
-        list.add("unmanaged on", (machine.seenOn ?? []).map { "\($0.server), domain \($0.domain): not started by the pool" })
+        list.add("unmanaged domain", (machine.seenOn ?? []).map { "Domain \($0.domain) on \($0.server) was not started by the pool." })
         list.add("memory image", machine.image.map(words))
         list.add("suspends to", machine.suspendsTo.map(words))
         list.add("moves to", machine.migration.map(words))
@@ -131,7 +131,7 @@ package enum MachineText {
     package static func warningOfSuspend(_ machine: MachineDocument) -> String? {
         guard let image = machine.suspendsTo, image.sharedRoot == nil else { return nil }
         return """
-            The memory of \(machine.name) goes to the local disk of server \(image.server), because no shared storage has enough space. \
+            \(machine.name) will be suspended to the local disk of server \(image.server), because no shared storage has enough space. \
             Only \(image.server) can resume \(machine.name).
             """
     }

@@ -50,7 +50,7 @@ struct SocketOpening: Sendable {
             channel = try await bootstrap.connect(host: address.host, port: address.port).get()
         } catch {
             outcome.fail(error)
-            throw .notSent(cause: ConnectionFailureText.text(of: error))
+            throw AttemptFailure(opening: error)
         }
         // The answer takes time: the server that runs the virtual machine must open the console, and the pool must record it.
         let timer = loop.scheduleTask(in: TimeAmount(limits.attempt)) { channel.close(promise: nil) }

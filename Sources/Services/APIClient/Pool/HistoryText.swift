@@ -50,7 +50,9 @@ package enum HistoryText {
         let span = "\(diff.from) (\(QuantityText.time(diff.fromTime))) to \(diff.to) (\(QuantityText.time(diff.toTime)))"
         guard diff.objectCount > 0 else { return "Nothing changed from index \(span).\n" }
         let rest = diff.objectCount - diff.objects.count
-        let more = rest > 0 ? "\nThe list is cut off here, and omits \(rest) changed objects. Choose a shorter range of indexes.\n" : ""
+        let omitted = rest == 1 ? "1 changed object" : "\(rest) changed objects"
+        let advice = "Run `ovm pool diff` with a shorter range than \(diff.from)..\(diff.to)."
+        let more = rest > 0 ? "\nThe list is cut off here, and omits \(omitted). \(advice)\n" : ""
         return "From index \(span):\n" + diff.objects.map { "\n" + text(of: $0) }.joined() + more
     }
 

@@ -10,6 +10,8 @@ package enum PoolFileError: Error, Hashable, Sendable {
     case unreadable(path: String, cause: String)
     /// The file cannot be written.
     case unwritable(path: String, cause: String)
+    /// The folder for the new file `path` cannot be created.
+    case noFolder(path: String)
     /// The new contents of `path` cannot be encoded. The file is unchanged.
     case unencodable(path: String)
     /// `path` already exists, and a new pool file would replace it.
@@ -42,6 +44,8 @@ package enum PoolFileError: Error, Hashable, Sendable {
         case .unwritable(let path, let cause):
             SentenceText.of("The pool file \(path) cannot be written", cause: cause)
                 + " Run this command as a user who can write the file, or choose another file."
+        case .noFolder(let path):
+            "The pool file \(path) cannot be written, because its folder cannot be created. Choose another path with --pool FILE."
         case .unencodable(let path):
             "The pool file \(path) was not written, because its new contents cannot be encoded as JSON. \(ClientError.cureOfBug)"
         case .exists(let path):

@@ -38,7 +38,7 @@ extension PoolFileStore {
             try FileManager.default.createDirectory(
                 atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
-            throw .unwritable(path: path, cause: "its folder cannot be created")
+            throw .noFolder(path: path)
         }
     }
 }

@@ -49,7 +49,7 @@ package enum DeclarationText {
     }
 
     /// The question on a terminal. The answer is the server's name.
-    package static let question = "If you have verified that the server is off, type its name: "
+    package static let question = "If you have verified that the server is off, type its name to declare it dead: "
 
     /// The advice after the operator has not confirmed the declaration, or if there is no terminal to ask on.
     package static func unconfirmed(_ server: ServerDocument) -> String {

@@ -41,7 +41,7 @@ package enum ServerText {
         if let hardware = server.hardware { list.add("hardware", hardware) }
         list.add("virtual machines", String(server.machineCount))
         for machine in server.machines ?? [] {
-            list.add("", "\(machine.name), \(machine.status)" + (machine.obstacle.map { ". No other server can run it. \($0)" } ?? ""))
+            list.add("", "\(machine.name) (\(machine.status))" + (machine.obstacle.map { " cannot move to another server. \($0)" } ?? ""))
         }
         list.add("unmanaged domains", (server.strays ?? []).map { "\($0.machine), domain \($0.domain): not started by the pool" })
         list.add("free", text(of: server.free))
@@ -77,14 +77,18 @@ package enum ServerText {
         let machines = server.machines ?? []
         guard !machines.isEmpty else { return TextBlocks(["\(name) is in maintenance. No virtual machine is left on the server.\n"]) }
         let stuck = machines.count { $0.obstacle != nil }
-        var table = TextTable([.init("STILL THERE"), .init("STATUS", isStatus: true), .init("ELSEWHERE")])
         if let cure = server.obstacle {
-            for machine in machines { table.add([machine.name, machine.status, "not before the server is back or declared dead"]) }
+            var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
+            for machine in machines { table.add([machine.name, machine.status]) }
             let status = server.status == "dead" ? "declared dead" : server.status
             let text = "\(name) is in maintenance, but it is \(status), so its virtual machines cannot move. \(cure)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
-        for machine in machines { table.add([machine.name, machine.status, machine.obstacle ?? "fits"]) }
+        var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true), .init("FITS ON ANOTHER SERVER")])
+        for machine in machines {
+            let answer: String = machine.obstacle.map { "No. \($0)" } ?? "Yes."
+            table.add([machine.name, machine.status, answer])
+        }
         let count = server.machineCount == 1 ? "1 virtual machine is" : "\(server.machineCount) virtual machines are"
         let which = stuck < machines.count ? "\(stuck) of them" : stuck == 1 ? "it" : "them"
         let others = stuck == 0 ? " and can run on other servers" : ". The pool finds no other suitable server for \(which)"

@@ -20,8 +20,8 @@ package enum AdoptionText {
         guard !adoption.objects.isEmpty else {
             return TextBlocks([
                 """
-                Repository "\(repository)" does not look like an Oracle VM repository. It has none of the folders running_pool, seed_pool, \
-                iso_pool, publish_pool and sharedDisk. Check the path with `ovm storage show \(repository)`.\n
+                Repository "\(repository)" does not look like an Oracle VM repository. Nothing to adopt was found in these folders: \
+                running_pool, seed_pool, iso_pool, publish_pool, sharedDisk. Check the path with `ovm storage show \(repository)`.\n
                 """
             ])
         }

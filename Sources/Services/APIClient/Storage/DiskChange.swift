@@ -28,7 +28,7 @@ extension PoolClient {
         guard let device = MachineDevices(of: try await self.machine(machine))?.freeDisk else {
             throw .badRequest(
                 cause: """
-                    The device names xvda to xvdo are all in use. Choose another one, such as xvdz: \
+                    The default device names, xvda to xvdo, are all in use. Specify a later name, such as xvdz: \
                     `ovm vm disk attach \(machine) '\(name),raw,xvdz,w'`.
                     """)
         }

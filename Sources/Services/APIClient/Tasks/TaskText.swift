@@ -43,7 +43,10 @@ package enum TaskText {
     package static func farewell(to ids: [UInt64]) -> String {
         let numbers = ids.map(String.init)
         guard let first = numbers.first, numbers.count == 1 else {
-            return "The tasks continue. Wait for them with `ovm task watch \(numbers.joined(separator: " "))`. " + Self.cancelling
+            return """
+                The tasks continue. To wait for them, run `ovm task watch \(numbers.joined(separator: " "))`. \
+                To cancel one, run `ovm task cancel NUMBER`.
+                """
         }
         return """
             Task \(first) continues. Wait for it with `ovm task watch \(first)`, or cancel it with \
@@ -52,10 +55,11 @@ package enum TaskText {
     }
 
     /// The message after Ctrl-C for a command that starts tasks for many virtual machines and waits for them.
-    package static let farewellToMany =
-        "This command starts no more tasks. The running tasks continue. Wait for them with `ovm task watch`. " + cancelling
-
-    private static let cancelling = "`ovm task ls` lists them, and `ovm task cancel NUMBER` cancels one."
+    package static let farewellToMany = """
+        The command was interrupted and will start no more tasks. Tasks that have already started continue.
+        To wait for them, run `ovm task watch`.
+        To cancel one, find its number with `ovm task ls`, then run `ovm task cancel NUMBER`.
+        """
 
     /// `waiting for the guest to shut down, 35%`
     package static func progress(_ progress: TaskProgressDocument) -> String {

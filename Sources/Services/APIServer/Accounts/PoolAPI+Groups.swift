@@ -85,15 +85,15 @@ extension PoolAPI {
     ) throws(APIRefusal) -> GroupQuota {
         var quota = former
         if let memory {
-            try check(memory, "memory limit in MiB", 0...APILimits.groupMemoryMiB)
+            try check(memory, "group's quota for memory", 0...APILimits.groupMemoryMiB, unit: "MiB")
             quota.memory = memory == 0 ? nil : Mebibytes(memory)
         }
         if let processors {
-            try check(processors, "limit of virtual CPUs", 0...APILimits.groupVirtualCPUs)
+            try check(processors, "group's quota for virtual CPUs", 0...APILimits.groupVirtualCPUs)
             quota.virtualCPUs = processors == 0 ? nil : processors
         }
         if let disk {
-            try check(disk, "disk limit in MiB", 0...APILimits.groupDiskMiB)
+            try check(disk, "group's quota for disk space", 0...APILimits.groupDiskMiB, unit: "MiB")
             quota.disk = disk == 0 ? nil : Mebibytes(disk)
         }
         return quota

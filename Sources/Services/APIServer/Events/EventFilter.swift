@@ -31,8 +31,8 @@ struct EventFilter: Sendable {
 
     /// - Throws: a refusal of the first invalid value.
     init(_ request: APIRequest) throws(APIRefusal) {
-        object = try Self.kindAndName("object", Self.objectKinds, like: "vm/web01", in: request)
-        principal = try Self.kindAndName("principal", Self.principalKinds, like: "operator/admin", in: request)
+        object = try Self.kindAndName("object", Self.objectKinds, by: "object", like: "vm/web01", in: request)
+        principal = try Self.kindAndName("principal", Self.principalKinds, by: "who caused an event", like: "operator/admin", in: request)
         kinds = try Self.kinds(in: request)
         from = try Self.time("from", in: request)
         to = try Self.time("to", in: request)
@@ -87,7 +87,7 @@ struct EventFilter: Sendable {
     }
 
     private static func kindAndName(
-        _ name: String, _ kinds: [String], like example: String, in request: APIRequest
+        _ name: String, _ kinds: [String], by subject: String, like example: String, in request: APIRequest
     ) throws(APIRefusal) -> KindAndName? {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
@@ -95,7 +95,8 @@ struct EventFilter: Sendable {
             let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "has neither a kind nor a name"
             throw APIRefusal(
                 .badRequest, cause: "The event filter \(APIRefusal.shown(text)) \(fault).",
-                cure: "Use a name alone, or KIND/NAME, such as \(example). The kinds are: \(kinds.joined(separator: ", ")).")
+                cure: "To filter by \(subject), use NAME or KIND/NAME, such as \(example). "
+                    + "KIND is one of: \(kinds.joined(separator: ", ")).")
         }
         return read
     }

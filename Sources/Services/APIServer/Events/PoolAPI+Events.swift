@@ -21,12 +21,12 @@ extension PoolAPI {
         guard request.query["limit"] == nil, request.query["last"] == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameters `limit` and `last`.",
-                cure: "Omit them, or request a list with Accept: application/json.")
+                cure: "Omit them. To get a list instead of a stream, send the header `Accept: application/json`.")
         }
         guard filter.to == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameter `to`.",
-                cure: "Omit it, or request a list with Accept: application/json.")
+                cure: "Omit it. To get a list instead of a stream, send the header `Accept: application/json`.")
         }
         let consistency = try Self.consistency(of: request)
         // The first events are read before the stream begins, so that missing events get 410 and do not end the stream.

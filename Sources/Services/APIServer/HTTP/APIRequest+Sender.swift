@@ -17,7 +17,7 @@ extension APIRequest {
     func checkSender(of mediaType: String) throws(APIRefusal) {
         guard method != "GET", method != "HEAD" else { return }
         if let origin = foreignOrigin {
-            throw .foreignPage("This server does not accept changes that another website sends (\(APIRefusal.shown(origin))).")
+            throw .foreignPage("The request came from another website (\(APIRefusal.shown(origin))), so this server refused the change.")
         }
         if let site = headers["sec-fetch-site"], site != "same-origin", site != "none" {
             throw .foreignPage("This server does not accept changes from other websites (Sec-Fetch-Site: \(APIRefusal.shown(site))).")

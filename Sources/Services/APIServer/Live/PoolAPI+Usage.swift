@@ -104,9 +104,9 @@ struct UsagePeriod: Hashable, Sendable {
         length = try Self.seconds("from", request, 60...UsageHistory.year) ?? UsageHistory.day
         step = try Self.seconds("step", request, UsageHistory.shortStep...UsageHistory.year) ?? 300
         guard length <= UsageHistory.day || step >= UsageHistory.longStep else {
-            throw .badValue(
-                "step", "\(step)s",
-                expected: "\(UsageHistory.longStep)s or more. Shorter steps are available only for the last 24 hours")
+            throw APIRefusal(
+                .badRequest, cause: "The step \"\(step)s\" is too short for a period of more than 24 hours.",
+                cure: "Use \(UsageHistory.longStep)s or more.")
         }
         let end = now.milliseconds / 1_000
         start = max(0, end - length) / step * step
@@ -118,7 +118,8 @@ struct UsagePeriod: Hashable, Sendable {
     ) throws(APIRefusal) -> Int64? {
         guard let text = request.query[name] else { return nil }
         guard text.hasSuffix("s"), let seconds = Int64(text.dropLast()), range.contains(seconds) else {
-            throw .badField(name, text, expected: "a time in seconds, from \(range.lowerBound)s to \(range.upperBound)s")
+            throw .badField(
+                name, text, expected: "a duration in seconds, such as 3600s. The range is \(range.lowerBound)s to \(range.upperBound)s")
         }
         return seconds
     }

@@ -55,7 +55,7 @@ extension PoolAPI {
         }
         if let text = wanted.description { try checkDescription(text) }
         guard let version = wanted.configurationVersion, UInt64(version, radix: 16) == nil else { return }
-        throw .badField("configurationVersion", version, expected: "the value of this field from GET /v1/vms/{name}")
+        throw .badField("configurationVersion", version, expected: "the version that GET /v1/vms/{name} returns")
     }
 
     static func checkDescription(_ text: String) throws(APIRefusal) {
@@ -111,8 +111,7 @@ extension PoolAPI {
     ) throws(APIRefusal) {
         guard settings.name == former.name || settings.name == machine.name.text else {
             throw APIRefusal(
-                .badConfiguration,
-                cause: "You cannot rename a virtual machine to \(APIRefusal.shown(settings.name)) by editing its vm.cfg.",
+                .badConfiguration, cause: "You cannot rename a virtual machine by editing its vm.cfg.",
                 cure: "Keep name = \"\(former.name)\" in the vm.cfg. To rename the machine, run `ovm vm rename \(machine.name) NAME`.")
         }
         guard let uuid = settings.uuid, uuid != machine.uuid.description else { return }

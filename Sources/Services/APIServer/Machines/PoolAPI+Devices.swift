@@ -21,7 +21,8 @@ extension PoolAPI {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(InsertMediumRequest.self, from: body)
         guard !wanted.path.isEmpty else {
-            throw APIRefusal(.badRequest, cause: "The path is empty.", cure: "Send the path of an ISO file. To eject a CD, send DELETE.")
+            throw APIRefusal(
+                .badRequest, cause: "The path is empty.", cure: "Send the path of an ISO file. To eject a CD, use the HTTP method DELETE.")
         }
         return try await changeDevice(
             .insertMedium, .insertMedium(target: wanted.path, drive: request.parameter("device")), request, body: body)

@@ -116,11 +116,12 @@ extension PoolAPI {
         return Mebibytes(count)
     }
 
-    static func check(_ value: Int, _ what: String, _ range: ClosedRange<Int>) throws(APIRefusal) {
+    static func check(_ value: Int, _ what: String, _ range: ClosedRange<Int>, unit: String? = nil) throws(APIRefusal) {
         guard !range.contains(value) else { return }
         let limits = range.upperBound == .max ? "at least \(range.lowerBound)" : "from \(range.lowerBound) to \(range.upperBound)"
+        let suffix = unit.map { " \($0)" } ?? ""
         throw APIRefusal(
-            .badRequest, cause: "The \(what) must be \(limits), but the request has \(value).",
+            .badRequest, cause: "The \(what) must be \(limits)\(suffix), but the request has \(value).",
             cure: "Choose a \(range.lowerBound > value ? "higher" : "lower") value.")
     }
 

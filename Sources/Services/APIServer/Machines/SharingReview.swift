@@ -25,8 +25,8 @@ extension PoolView {
         guard let other = sharer(of: disk, with: machine) else { return [] }
         return [
             """
-            \(other.words) already uses the disk \(disk.path), so only one of the two machines can run at a time. Choose another disk. If \
-            the disk has a cluster file system, you can share it by setting its access mode to `w!` in both vm.cfg files.
+            \(other.words) already uses the disk \(disk.path), so only one of the two machines can run at a time. Choose another disk. \
+            To share a disk that has a cluster file system, set its access mode to `w!` in both vm.cfg files.
             """
         ]
     }

@@ -96,7 +96,7 @@ enum OpenAPIExample {
         "title": ProblemKind.notFound.title,
         "detail": "There is no virtual machine \"web09\". For a list, use GET /v1/vms.", "cure": "For a list, use GET /v1/vms.",
         "ProcessorGap.features": "avx512f", "ProcessorGap.vendor": "AuthenticAMD", "ProcessorGap.server": "bravo",
-        "warnings": "Virtual machines started on alpha cannot migrate live to bravo, whose CPUs lack avx512f.",
+        "warnings": "If a virtual machine was started on alpha, it cannot migrate live to bravo, whose CPUs lack avx512f.",
         "owner": "anna", "group": "shop", "label": "backup script",
         "deviceCode": "GmRhmhcxhwAzkoEqiMEg_DnyEysNkuNhszIySk9eS", "userCode": "WDJB-MJHT",
         "DeviceLogin.address": "https://login.example.org/device",

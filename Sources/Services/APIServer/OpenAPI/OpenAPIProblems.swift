@@ -47,7 +47,9 @@ enum OpenAPIProblems {
                     cause: "The identity provider at login.example.org:443 cannot be used. No complete answer arrived within 4 s."))
         case .elsewhere: elsewhere(operation)
         case .notReady where operation.path == "/v1/usage": PoolAPI.withoutUsage(of: "beta")
-        case .notReady: PoolAPI.withoutServer("The task waits for a server that has the role `utility` and can access repository \"main\".")
+        case .notReady:
+            PoolAPI.withoutServer(
+                TaskID(12), cause: "The task waits for a server that has the role `utility` and can access repository \"main\".")
         case .storageUnavailable: APIRefusal(VolumeError(.full, "The storage is full. Delete unused disks or ISO files, then try again."))
         case .internalError:
             APIRefusal(
@@ -143,17 +145,22 @@ enum OpenAPIProblems {
             Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory, but the limit is 8192 MiB. \
             Choose less memory, or stop another virtual machine on that server.
             """),
-        "attachDisk": unseen("The disk cannot be attached to", "has no storage that contains /dev/vg/data"),
-        "insertMedium": unseen("The CD cannot be inserted into", "has no storage that contains /iso/debian.iso"),
-        "attachInterface": unseen("The interface cannot be attached to", "has no bridge xenbr7"),
+        "attachDisk": unseen("The disk cannot be attached to", "/dev/vg/data"),
+        "insertMedium": unseen("The CD cannot be inserted into", "/iso/debian.iso"),
+        "attachInterface": PoolRefusal(
+            .noServerFits,
+            """
+            The interface cannot be attached to virtual machine web01. Server beta has no bridge xenbr7. Choose another bridge. \
+            `ovm server show beta` lists the bridges.
+            """),
     ]
 
-    private static func unseen(_ failure: String, _ reason: String) -> PoolRefusal {
+    private static func unseen(_ failure: String, _ path: String) -> PoolRefusal {
         PoolRefusal(
             .noServerFits,
             """
-            \(failure) virtual machine web01. Server beta \(reason). Change the device's settings, or run \
-            the virtual machine on another server.
+            \(failure) virtual machine web01. Server beta cannot use \(path), because that path is outside the server's storage. \
+            Choose a path inside that storage. `ovm server show beta` lists the storage.
             """)
     }
 

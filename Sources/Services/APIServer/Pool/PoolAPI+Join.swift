@@ -62,7 +62,14 @@ extension PoolAPI {
     }
 
     private static func noCertificate(_ error: CertificateError) -> APIRefusal {
-        APIRefusal(
+        if case .nameRefused(let name) = error {
+            return APIRefusal(
+                .badRequest,
+                cause: "The joining server's host name \(APIRefusal.shown(name)) is neither an IP address nor a valid DNS name "
+                    + "(letters, digits, hyphens and dots).",
+                cure: "Join again with a valid address for that server: `ovm pool join --query HOST:PORT`.")
+        }
+        return APIRefusal(
             .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(error.message)",
             cure: "Then run `ovm pool join` again.")
     }

@@ -34,8 +34,7 @@ extension PoolAPI {
             throw APIRefusal(.badRequest, cause: "The limit of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
         }
         if let seconds = wanted.voterReplacementSeconds {
-            try Self.check(
-                Int(seconds), "The delay before a voting server is replaced can be", PoolLimits.voterReplacementSeconds, "seconds")
+            try Self.check(Int(seconds), "delay for replacing a voting server", PoolLimits.voterReplacementSeconds, unit: "seconds")
         }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,

@@ -83,7 +83,8 @@ extension PoolAPI {
             roles.insert(role)
         }
         guard !roles.isEmpty else {
-            throw APIRefusal(.badRequest, cause: "The request lists no role for the token.", cure: "Choose `vm`, `utility` or both.")
+            throw APIRefusal(
+                .badRequest, cause: "The request lists no role for the joining server.", cure: "Choose `vm`, `utility` or both.")
         }
         return roles
     }

@@ -84,6 +84,7 @@ extension ProcessorGap {
             let names = features.prefix(Self.namedFeatures).joined(separator: ", ")
             reasons.append("lack \(names)" + (rest > 0 ? " and \(rest) more features" : ""))
         }
-        return "Virtual machines started on \(server) cannot migrate live to \(other), whose CPUs \(reasons.joined(separator: " and "))."
+        let difference = reasons.joined(separator: " and ")
+        return "If a virtual machine was started on \(server), it cannot migrate live to \(other), whose CPUs \(difference)."
     }
 }

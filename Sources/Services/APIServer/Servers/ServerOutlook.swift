@@ -30,7 +30,9 @@ struct ServerOutlook: Sendable {
             guard case .refused(let refusal) = verdict.finding else { return nil }
             return "Server \(verdict.name) \(refusal.message)."
         }
-        guard !reasons.isEmpty else { return "There is no other server." }
-        return reasons.prefix(3).joined(separator: " ") + (reasons.count > 3 ? " The other servers cannot run the machine either." : "")
+        guard !reasons.isEmpty else { return "The pool has only one server." }
+        let listed = reasons.prefix(3).joined(separator: " ")
+        let rest = reasons.count - 3
+        return rest > 0 ? "\(listed) This list omits \(rest) more \(rest == 1 ? "server" : "servers")." : listed
     }
 }

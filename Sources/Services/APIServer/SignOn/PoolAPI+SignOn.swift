@@ -22,7 +22,7 @@ extension PoolAPI {
         try admitStranger(request)
         let path = request.query["to"]
         if let path, !LoginCookie.isLocal(path) {
-            throw .badField("to", path, expected: "a URL path that begins with a slash, such as /ui/vms")
+            throw .badValue("`to` parameter", path, expected: "a URL path that begins with a slash, such as /ui/vms")
         }
         let login = LoginCookie.begin(answerAddress: try Self.answerAddress(request))
         let address = try await asking { port throws(SignOnFailure) in try await port.address(of: login) }
@@ -79,7 +79,7 @@ extension PoolAPI {
     private static func answerAddress(_ request: APIRequest) throws(APIRefusal) -> String {
         let host = request.headers["host"] ?? ""
         guard NetworkAddress(host) != nil || NetworkAddress("\(host):443") != nil else {
-            throw .badField("Host", host, expected: "the name and port of this server")
+            throw .badValue("`Host` header", host, expected: "the name and port of this server")
         }
         return "https://\(host)\(signOnAnswerPath)"
     }

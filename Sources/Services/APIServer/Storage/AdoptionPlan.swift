@@ -51,13 +51,21 @@ struct AdoptionPlan: Sendable {
             if machine.isPresent { for disk in machine.disks where !disk.isPresent { add(disk, .disk, .disk) } }
         }
         explain(found.problems)
-        let advice = """
-            cannot be adopted. It is a link, a device or an unreadable folder, or its name is too long or has control characters. \
-            For a link, adopt the repository that contains the link's target.
-            """
-        for path in survey.unusable where OracleRepository.contains(path) { leaveOut(path, "\(path) \(advice)") }
+        for file in survey.unusable where OracleRepository.contains(file.path) {
+            leaveOut(file.path, "\(file.path) cannot be adopted. \(Self.explanation(of: file.fault))")
+        }
         if survey.isCut {
-            leaveOut("/", "The repository has more files than the pool can read. Move some files to another repository, then try again.")
+            leaveOut("/", "The repository has too many files, so some were skipped. Move files to another repository, then try again.")
+        }
+    }
+
+    private static func explanation(of fault: UnusableFile.Fault) -> String {
+        switch fault {
+        case .link: "It is a link. Adopt the repository that the link points into."
+        case .special: "It is not a regular file."
+        case .badName: "Its name is too long or has control characters. Rename it, then try again."
+        case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."
+        case .deepFolder: "This folder is nested too deeply."
         }
     }
 

@@ -169,7 +169,7 @@ extension FirstBoot {
     fileprivate init(_ wanted: FirstBootRequest, machine: VirtualMachineName) throws(APIRefusal) {
         // The name of a machine can have characters that a host name cannot have.
         let plain = String(machine.text.map { $0 == "." || $0 == "_" ? "-" : $0 }.prefix(63))
-        if wanted.gateway != nil, wanted.address == nil { throw .stray("gateway", with: "`address`") }
+        if wanted.gateway != nil, wanted.address == nil { throw .stray("gateway", with: "`address`", cure: "Add `address`.") }
         self.init(
             hostName: wanted.hostName ?? plain, keys: wanted.keys ?? [], address: wanted.address, gateway: wanted.gateway,
             nameServers: wanted.nameServers ?? [])

@@ -87,7 +87,7 @@ extension PoolAPI {
                 throw APIRefusal(
                     .forbidden, cause: "This account is not allowed to change the \(volume.nounAndName).", cure: Self.cureOfForbidden)
             }
-            guard let server = job.server else { throw Self.withoutServer(state.task(job.id)?.cause ?? "") }
+            guard let server = job.server else { throw Self.withoutServer(job.id, cause: state.task(job.id)?.cause ?? "") }
             guard server == context.answeredBy else {
                 throw .elsewhere(state.server(server), request.path, "Server \(state.name(of: server)) handles this upload.")
             }
@@ -108,8 +108,9 @@ extension PoolAPI {
         throw Self.uploadNotReady("This server is not ready to receive the upload yet.", cure: "Try again.")
     }
 
-    static func withoutServer(_ cause: String) -> APIRefusal {
-        uploadNotReady("No server can receive the upload now. \(cause)", cure: "When a server is ready, repeat this request.")
+    static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
+        uploadNotReady(
+            "No server can receive the upload (task \(task)) now. \(cause)", cure: "To continue the upload, repeat this request later.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {

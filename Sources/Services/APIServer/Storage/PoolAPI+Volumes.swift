@@ -91,8 +91,8 @@ extension PoolAPI {
 
 extension APIRefusal {
     /// The refusal for a value that would be ignored.
-    static func stray(_ name: String, with others: String) -> APIRefusal {
-        APIRefusal(.badRequest, cause: "`\(name)` has no effect in this request.", cure: "Omit `\(name)`, or use it with \(others).")
+    static func stray(_ name: String, with other: String, cure: String? = nil) -> APIRefusal {
+        APIRefusal(.badRequest, cause: "The field `\(name)` is allowed only together with \(other).", cure: cure ?? "Omit `\(name)`.")
     }
 }
 
@@ -135,7 +135,9 @@ struct VolumeReading: Hashable, Sendable {
             wanted.importFrom.map { .imported(from: $0, member: wanted.member) },
         ]
         // A checksum that nobody checks would be worse than none.
-        if wanted.sha256 != nil, wanted.url == nil { throw .stray("sha256", with: "`url` or inside `upload`") }
+        if wanted.sha256 != nil, wanted.url == nil {
+            throw .stray("sha256", with: "`url`", cure: wanted.upload == nil ? nil : "For an upload, use `upload.sha256`.")
+        }
         if wanted.member != nil, wanted.importFrom == nil { throw .stray("member", with: "`importFrom`") }
         let given = origins.compactMap { $0 }
         guard given.count == 1, let origin = given.first else {

@@ -88,7 +88,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
         do {
             reports = try await hypervisor.listDomains()
         } catch {
-            throw .lost(cause: error.cause)
+            throw ConsoleFailure(error)
         }
         let found = reports.first { $0.ownership?.machine == request.machine && $0.ownership?.epoch == request.epoch }
         guard let found else {
@@ -100,7 +100,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
     /// Opens a text console, or joins the open one. All viewers share it, because the pseudo-terminal sends each byte to only one reader.
     private func openText(of domain: UInt32) async throws(ConsoleFailure) -> any ConsoleStream {
         if let hub = hubs[domain], let viewer = try await hub.join() { return viewer }
-        guard !hasEnded else { throw .lost(cause: "This agent is stopping.") }
+        guard !hasEnded else { throw .lost(cause: "The agent on the virtual machine's server is stopping.") }
         let hub = ConsoleHub()
         hubs[domain] = hub
         work.yield { [consoles] in
@@ -108,7 +108,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
             await self.forget(hub, of: domain)
         }
         guard let viewer = try await hub.join() else {
-            throw .notRunning(cause: "The console ended while it was being opened, probably because the virtual machine stopped.")
+            throw .notRunning(cause: "The console could not be opened, probably because the virtual machine has just stopped.")
         }
         return viewer
     }

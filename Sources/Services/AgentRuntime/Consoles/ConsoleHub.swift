@@ -67,7 +67,7 @@ actor ConsoleHub {
     }
 
     /// Ends a console that will not be opened any more.
-    func abandon() { end(.lost(cause: "This agent is stopping.")) }
+    func abandon() { end(.lost(cause: "The agent on the virtual machine's server is stopping.")) }
 
     // MARK: One viewer
 

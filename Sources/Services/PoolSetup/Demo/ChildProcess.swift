@@ -29,7 +29,7 @@ package struct ChildProcess: Hashable, Sendable {
         keepOwnFiles()
         var pid: pid_t = 0
         let code = posix_spawn(&pid, executable, &actions, &attributes, &words, &surroundings)
-        guard code == 0 else { throw .refused(operation: "run", path: executable, reason: String(cString: strerror(code))) }
+        guard code == 0 else { throw .system(operation: "run", path: executable, code: code) }
         return ChildProcess(pid: pid)
     }
 

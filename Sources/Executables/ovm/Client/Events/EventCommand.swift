@@ -47,8 +47,7 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
-                    Console.note(
-                        "This list lacks old events about tags (INDEX \(index) and lower), because the pool has deleted them.\n")
+                    Console.note("Old tag events are missing from this list. The pool has deleted them up to index \(index).\n")
                 }
             }
         }

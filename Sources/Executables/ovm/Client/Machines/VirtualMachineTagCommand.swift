@@ -45,7 +45,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
 
         func validate() throws {
             guard pair == nil else { return }
-            throw ValidationError("The tag \"\(key)\" has no value. Write `ovm vm tag set \(target.name) \(key) VALUE`.")
+            throw ValidationError("The command needs a value after \"\(key)\". Write `ovm vm tag set \(target.name) \(key) VALUE`.")
         }
 
         func run() async throws {

@@ -46,8 +46,9 @@ struct FileTransfer {
     func run(_ client: PoolClient) async throws -> VolumeDocument {
         let volume = try await source.isAddress ? download(client) : upload(client)
         guard volume.status == "ready" else {
-            Console.complain(
-                TextTable.printable(volume.cause ?? "\"\(name)\" cannot be used, because its status in the pool is `\(volume.status)`."))
+            let noun = kind == "iso" ? "ISO file" : "uploaded file"
+            let state = volume.status == "deleting" ? "being deleted" : "not ready (status `\(volume.status)`)"
+            Console.complain(TextTable.printable(volume.cause ?? "The \(noun) \"\(name)\" cannot be used, because it is \(state)."))
             throw ExitCode(1)
         }
         return volume
