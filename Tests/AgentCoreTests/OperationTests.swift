@@ -143,6 +143,25 @@ struct OperationTests {
         #expect(found.cause.contains("to avoid a restart loop") == (seconds < 10))
     }
 
+    @Test("a guest that ends just after a restart of the agent is restarted, because it has not just booted")
+    func restartsAdoptedGuest() throws {
+        var scene = try ReconciliationTests.serving()
+        let machine = try Self.running(&scene)
+        var next = try AgentScene(disk: scene.disk, run: 2)
+        next.domains = scene.domains
+        for _ in 0..<4 {
+            next.elapse(.seconds(1))
+            Self.obey(&next)
+        }
+
+        Self.replace(next.domains[0].domain, .ended(.reboot), &next)
+        next.step(.domainsChanged)
+        settle(&next)
+
+        let found = try next.machine(machine)
+        #expect(found.status == .running, "\(found.cause)")
+    }
+
     @Test("an early end is no error if no restart was wanted", arguments: [DomainEnd.powerOff, .reboot])
     func acceptsEarlyEnd(_ end: DomainEnd) throws {
         var scene = try ReconciliationTests.serving()

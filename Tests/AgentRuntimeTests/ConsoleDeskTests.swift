@@ -63,7 +63,9 @@ private final class FakeHost: HypervisorPort, ConsolePort, ConsoleGateway {
         return console
     }
 
-    func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8] { Array("the log".utf8) }
+    func consoleLog(of machine: VirtualMachineID, in pool: PoolID) async throws(ConsoleFailure) -> [UInt8] {
+        Array("log of \(machine.number)".utf8)
+    }
     func tidyConsoleLogs(_ review: ConsoleLogReview) async {}
 
     func open(_ request: ConsoleRequest, on server: ServerID) async throws(ConsoleFailure) -> any ConsoleStream {
@@ -118,7 +120,7 @@ struct ConsoleDeskTests {
 
     private func withDesk(_ body: (ConsoleDesk) async throws -> Void) async throws {
         let desk = ConsoleDesk(
-            server: ServerID(1), hypervisor: host, consoles: host, network: host,
+            pool: LoopScene.pool, server: ServerID(1), hypervisor: host, consoles: host, network: host,
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { await desk.run() }
@@ -229,7 +231,7 @@ struct ConsoleDeskTests {
             await #expect(throws: ConsoleFailure.self) { _ = try await desk.open(try request(epoch: 4), on: ServerID(1)) }
             let log = try await open(desk, .log)
 
-            #expect(try await read(log, "the log") == "the log")
+            #expect(try await read(log, "log of 7") == "log of 7")
             #expect(try await log.read() == nil)
             #expect(host.opened.isEmpty && host.asked.isEmpty)
         }
@@ -267,7 +269,7 @@ struct ConsoleDeskTests {
     @Test("after the end, waiting and later requests for a console fail")
     func ends() async throws {
         let desk = ConsoleDesk(
-            server: ServerID(1), hypervisor: host, consoles: host, network: host,
+            pool: LoopScene.pool, server: ServerID(1), hypervisor: host, consoles: host, network: host,
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         // Nothing runs yet, so this caller waits.
         async let waiting = open(desk)

@@ -155,7 +155,7 @@ struct FilterTests {
 
         #expect(absent.cure(for: web).hasPrefix("Try again when server alpha is back."))
         #expect(full.cure(for: web).hasPrefix("Stop other virtual machines on server beta, or give web less memory"))
-        #expect(full.cure(for: web, isResizable: false) == "Stop other virtual machines on server beta.")
+        #expect(full.cure(for: web, status: .suspended) == "Stop other virtual machines on server beta.")
         #expect(unmounted.cure(for: web).hasPrefix("Mount /OVS on a running server"))
     }
 
@@ -176,6 +176,9 @@ struct FilterTests {
         #expect(cure(.notPreferred, .lost).hasSuffix("Or allow all servers: `ovm vm set web --preferred \"\"`."))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).contains("ovm storage add /srv"))
+        #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).contains("--preferred SERVER"))
+        let image = ImagePlace(server: ServerID(2), name: names[1], root: nil)
+        #expect(cure(.imageNotReached(image), .stopped).hasPrefix("Start the agent on server beta"))
         #expect(cure(.runsThere).contains("needs another server"))
     }
 

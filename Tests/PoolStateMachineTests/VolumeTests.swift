@@ -67,7 +67,7 @@ struct VolumeTests {
         pool.scene.report(first, .failed(cause: "It failed. Try again."))
 
         expectRefused(second, .storageFull)
-        let shortage = "has only 500 MiB available. Another 2000 MiB is reserved for unfinished tasks."
+        let shortage = "has only 500 MiB available (2500 MiB free, minus 2000 MiB reserved for unfinished tasks)."
         #expect(Self.message(second).contains(shortage))
         _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("second"))))
         #expect(pool.scene.state.inconsistency == nil)

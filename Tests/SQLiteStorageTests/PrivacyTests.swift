@@ -51,7 +51,10 @@ struct PrivacyTests {
     func refusesMissing() throws {
         let folder = try TemporaryFolder()
 
-        let reason = "The file does not exist. Remove this server from the pool, then join it again with an empty data directory."
+        let reason = """
+            The file does not exist. If the pool has other servers, remove this server from the pool, then join it again with a new data \
+            directory.
+            """
         #expect(refusal { try folder.open() } == .cannotOpen(path: folder.database, reason: reason))
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.path) == [])
     }

@@ -58,12 +58,12 @@ struct ConsoleTests {
             while last != nil { last = try await second.read() }
 
             #expect(prompt.contains("root@machine-7"))
-            let log = String(decoding: try await client.consoleLog(of: VirtualMachineID(7)), as: UTF8.self)
+            let log = String(decoding: try await client.consoleLog(of: VirtualMachineID(7), in: Scene.pool), as: UTF8.self)
             #expect(log.contains("Simulated guest machine-7") && log.contains("root@machine-7:~$ "))
             await client.tidyConsoleLogs(ConsoleLogReview(placed: ["machine-7"], deleted: ["machine-7": .zero]))
-            _ = try await client.consoleLog(of: VirtualMachineID(7))
+            _ = try await client.consoleLog(of: VirtualMachineID(7), in: Scene.pool)
             await client.tidyConsoleLogs(ConsoleLogReview(placed: [], deleted: ["machine-7": .zero]))
-            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(of: VirtualMachineID(7)) }
+            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(of: VirtualMachineID(7), in: Scene.pool) }
         }
     }
 
@@ -115,7 +115,7 @@ struct ConsoleTests {
             while count < 8_000_000, let bytes = try await reader.read() { count += bytes.count }
 
             #expect(try await client.listDomains().count == 1)
-            #expect(try await client.consoleLog(of: VirtualMachineID(7)).count == ConsoleLimits.logBytes)
+            #expect(try await client.consoleLog(of: VirtualMachineID(7), in: Scene.pool).count == ConsoleLimits.logBytes)
             reader.close(nil)
             sleeper.close(nil)
         }
@@ -129,7 +129,7 @@ struct ConsoleTests {
                     _ = try await client.console(of: 9, kind)
                 }
             }
-            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(of: VirtualMachineID(9)) }
+            await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(of: VirtualMachineID(9), in: Scene.pool) }
         }
     }
 }

@@ -25,7 +25,7 @@ struct ConsoleLogTests {
     }
 
     private func log(of machine: UInt64) throws -> String {
-        String(decoding: try ConsoleLogFolder(folder).tail(of: VirtualMachineID(machine)), as: UTF8.self)
+        String(decoding: try ConsoleLogFolder(folder).tail(of: VirtualMachineID(machine), in: PoolID(high: 0, low: 1)), as: UTF8.self)
     }
 
     @Test("a machine that gets a used name cannot read the log of the former owner")
@@ -67,7 +67,20 @@ struct ConsoleLogTests {
         try start(1, as: "web")
 
         for machine: UInt64 in [1, 2] { #expect(throws: ConsoleFailure.self) { try log(of: machine) } }
-        #expect(try files.filter { $0.hasPrefix("guest-") } == ["guest-web.log.old"])
+        #expect(try files.filter { $0.hasPrefix("guest-") } == ["guest-db.log", "guest-web.log.old"])
+    }
+
+    @Test("the name of an incoming migration does not give the log of another machine")
+    func separatesMigrations() throws {
+        defer { unlinkFolder() }
+        try start(1, as: "web")
+        try start(2, as: "web--incoming")
+
+        try start(1, as: "web")
+        try write("guest-web--incoming.log", "secret")
+
+        #expect(try log(of: 1) == "secret")
+        #expect(throws: ConsoleFailure.self) { try log(of: 2) }
     }
 
     @Test("after a migration, the newest log counts, whatever its name")

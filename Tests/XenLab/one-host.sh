@@ -154,7 +154,7 @@ long "a guest crashes: dumped, started again" 'machine dumped pv "act=crash afte
 long "a guest ends at once: not started again" 'machine dies pv "mem=4M" "on_crash = \"restart\"
 on_poweroff = \"restart\""; pool vm start dies || true; becomes dies Error; until_true $PATIENCE "in_dom0 gone dies"; of dies cause | grep "restart loop"'
 long "a new name keeps the console log" 'pool vm rename off quiet; pool vm console quiet --log | grep -a -m1 -o "GUEST up.*"'
-long "a used name does not give its log away" 'pool vm rename dies off; [ "$(pool vm console off --log | grep -ac "GUEST up")" = 0 ]
+long "a used name does not give its log away" 'pool vm rename dies off; pool vm console off --log > "$work/log"; [ "$(grep -ac "GUEST up" "$work/log")" = 0 ]
   pool vm rename off dies; pool vm rename quiet off'
 long "a guest powers off without an agent" 'pool vm start off; kill_agent; in_dom0 "until_true $PATIENCE \"case \\\$(state off) in *s*) ;; *) false;; esac\""
   start_agent; becomes off PoweredOff; is_true off'

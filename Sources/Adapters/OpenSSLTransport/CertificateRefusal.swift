@@ -59,8 +59,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .unknownServer(let identity):
             """
             The remote server claims ID \(identity.serverID?.description ?? identity.uri), but its TLS key is not registered for that ID. \
-            If `ovm server ls -o wide` still lists the ID, remove that entry with `ovm server remove`. \
-            Then join the remote server again with an empty data directory.
+            It is probably a server that was removed from the pool. To use it again, run `ovm pool join` there with a new data directory.
             """
         case .authorityNotPresented:
             """

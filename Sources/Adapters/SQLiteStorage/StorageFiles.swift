@@ -17,7 +17,11 @@ struct StorageFiles {
     func requirePrivacy() throws(StorageError) {
         try requireFolderPrivacy()
         guard try requirePrivacy(of: path, expected: S_IFREG, cure: "chmod 600") else {
-            throw failure("The file does not exist. Remove this server from the pool, then join it again with an empty data directory.")
+            throw failure(
+                """
+                The file does not exist. If the pool has other servers, remove this server from the pool, then join it again with a new \
+                data directory.
+                """)
         }
         for companion in companions { _ = try requirePrivacy(of: companion, expected: S_IFREG, cure: "chmod 600") }
     }

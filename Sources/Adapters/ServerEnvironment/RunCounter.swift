@@ -73,8 +73,8 @@ package struct RunCounter: Hashable, Sendable {
             throw .failed(
                 cause: "The file \(file) is damaged, so ovm cannot check whether \(directory.path) was restored from a backup.",
                 advice: """
-                    If you are sure that it was not, run `rm -f \(innerFile) \(outerFile)`. \
-                    If it was restored, remove this server from the pool, then join it again with an empty data directory.
+                    If you are sure that it was not, run `rm -f \(innerFile) \(outerFile)`. If it was restored, delete only \
+                    \(outerFile), remove this server from the pool, and join it again with a new data directory.
                     """)
         }
         return number

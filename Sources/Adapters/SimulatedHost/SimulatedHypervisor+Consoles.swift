@@ -41,7 +41,8 @@ extension SimulatedHypervisor: ConsolePort {
         }
     }
 
-    package func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8] {
+    /// A simulated host serves one pool for its whole life, so the machine's number is enough.
+    package func consoleLog(of machine: VirtualMachineID, in pool: PoolID) async throws(ConsoleFailure) -> [UInt8] {
         let reply: HostReply
         do {
             reply = try await look(.consoleLog(machine: machine.number))

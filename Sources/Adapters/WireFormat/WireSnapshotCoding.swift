@@ -30,16 +30,8 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
             }
             if wire.holdsUnknownFields { throw WireError.unknownField }
             let state = try PoolState(restoring: wire.model())
-            guard state.digest == wire.digest else {
-                throw PoolStateDecodingError(
-                    message: """
-                        The snapshot of the pool's state is damaged: its checksum is wrong. \
-                        Remove this server from the pool, then join it again with an empty data directory.
-                        """)
-            }
+            guard state.digest == wire.digest else { throw WireError("Its checksum is wrong.") }
             return state
-        } catch let error as PoolStateDecodingError {
-            throw error
         } catch let error as WireError where error.isNewer {
             throw PoolStateDecodingError(
                 message: """
@@ -56,11 +48,6 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
     }
 
     private func refusal(_ cause: String) -> PoolStateDecodingError {
-        PoolStateDecodingError(
-            message: """
-                The snapshot of the pool's state is damaged. \(cause) \
-                Remove this server from the pool, then join it again with an empty data directory.
-                """
-        )
+        PoolStateDecodingError(message: "The snapshot of the pool's state is damaged. \(cause)", isDamaged: true)
     }
 }

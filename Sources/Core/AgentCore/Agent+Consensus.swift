@@ -100,7 +100,7 @@ extension Agent {
         do {
             state = try decoder.decode(snapshot.data)
         } catch {
-            halt(error.message, &effects)
+            halt(error.ofStoredSnapshot.message, &effects)
             return
         }
         storedState = nil

@@ -22,8 +22,19 @@ extension PoolStateDecoding {
 
 /// A snapshot that this agent cannot read.
 package struct PoolStateDecodingError: Error, Hashable, Sendable {
-    /// The cause, and what to do.
+    /// The cause. It has advice only if that is right for all snapshots, also for one that another server has sent.
     package let message: String
+    package let isDamaged: Bool
 
-    package init(message: String) { self.message = message }
+    package init(message: String, isDamaged: Bool = false) {
+        self.message = message
+        self.isDamaged = isDamaged
+    }
+
+    /// The error with the advice for a snapshot in this server's own database.
+    var ofStoredSnapshot: PoolStateDecodingError {
+        guard isDamaged else { return self }
+        let advice = "If the pool has other servers, remove this server from the pool, then join it again with a new data directory."
+        return PoolStateDecodingError(message: "\(message) \(advice)")
+    }
 }

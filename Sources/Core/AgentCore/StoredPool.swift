@@ -29,7 +29,7 @@ package struct StoredPool: StoredStateReader, Sendable {
         state = PoolState()
         failure = nil
         if let snapshot {
-            do throws(PoolStateDecodingError) { state = try decoder.decode(snapshot.data) } catch { failure = error }
+            do throws(PoolStateDecodingError) { state = try decoder.decode(snapshot.data) } catch { failure = error.ofStoredSnapshot }
         }
         preview = state
     }

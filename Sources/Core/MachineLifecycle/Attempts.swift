@@ -24,7 +24,7 @@ package struct Attempts: Sendable {
     /// The number of the first list of domains that shows the effect of the last operation.
     package private(set) var leastListing: UInt64 = 0
     /// The time at which this run of the agent first saw the domain run.
-    package private(set) var runningSince: MonotonicInstant?
+    private var runningSince: MonotonicInstant?
     /// The last report of the placement. This server never starts it again, even if the report did not arrive.
     package private(set) var finalReport: MachineReport?
     package private(set) var isCleanup = false
@@ -40,6 +40,15 @@ package struct Attempts: Sendable {
 
     /// Whether this run of the agent built the domain.
     var hasBuilt: Bool { newest[.create] != nil || newest[.receive]?.result == .done }
+
+    /// The time of the guest's boot. Nil if this run of the agent has not booted it: the guest has resumed, has migrated or was adopted.
+    var bootTime: MonotonicInstant? {
+        guard let create = newest[.create], case .createPaused(let specification) = create.operation, specification.image == nil else {
+            return nil
+        }
+        // The guest may have ended before a list of domains showed it as running.
+        return runningSince ?? create.ended
+    }
 
     /// Whether a failed operation waits for its next attempt.
     func isPausing(at now: MonotonicInstant, _ limits: OperationLimits) -> Bool {

@@ -114,7 +114,7 @@ extension VirtualMachine {
         return insist(on: .destroy(domain: domain.domain), attempts, agent)
     }
 
-    /// Whether the vm.cfg asks for a restart that would probably not help. The time counts from the first report of this run of the agent.
+    /// Whether the vm.cfg asks for a restart that would probably not help.
     ///
     /// A power-off counts too: a kernel that cannot boot may power off instead of crashing.
     private func isTooSoon(_ reason: MachineStopReason, _ attempts: Attempts, _ agent: AgentView) -> Bool {
@@ -122,7 +122,7 @@ extension VirtualMachine {
         case .reboot, .stop: return false
         default: break
         }
-        guard requirements.endActions.action(for: reason)?.isRestart == true, let since = attempts.runningSince else { return false }
+        guard requirements.endActions.action(for: reason)?.isRestart == true, let since = attempts.bootTime else { return false }
         return agent.now - since < agent.limits.restartFloor
     }
 

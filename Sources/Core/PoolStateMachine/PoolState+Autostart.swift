@@ -75,7 +75,7 @@ extension PoolState {
             .filter { $0.memory > 0 && $0.virtualCPUs > 0 }
         guard needs.memory > memory else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
-            let free = rooms.map(\.virtualCPUs).max() ?? virtualCPUs
+            let free = rooms.filter { $0.memory >= needs.memory.count }.map(\.virtualCPUs).max() ?? virtualCPUs
             let cause = "The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but no server has room for more than \(free)."
             return (cause, "--vcpus \(free)")
         }
@@ -84,7 +84,7 @@ extension PoolState {
         let limit =
             room.memory < memory.count ? "no server has room for more than \(room.memory) MiB" : "the largest server has only \(memory)"
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
-        guard needs.virtualCPUs > virtualCPUs else { return (cause, "--memory \(room.memory)M") }
+        guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return ("\(cause) The machine also has too many virtual CPUs.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")
     }
 

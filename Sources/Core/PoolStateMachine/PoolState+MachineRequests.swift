@@ -112,8 +112,7 @@ extension PoolState {
                 "Make the virtual machine smaller: `ovm vm set \(machine.name) \($0.option)`."
             }
             // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.
-            let isResizable = machine.status != .suspended
-            let cure = (isResizable ? smaller : nil) ?? decision.cure(for: machine.name, isResizable: isResizable)
+            let cure = (machine.status == .suspended ? nil : smaller) ?? decision.cure(for: machine.name, status: machine.status)
             let reasons = Self.reasons(of: decision, limit: 8)
             throw Refused(.noServerFits, "No server can \(verb) virtual machine \(machine.name). \(reasons)\(cure)")
         }

@@ -106,11 +106,11 @@ extension PoolState {
                 amount > space.available
             else { continue }
             let held = min(space.reserved, space.free)
-            let reserved = held > .zero ? " Another \(held) is reserved for unfinished tasks." : ""
+            let reserved = held > .zero ? " (\(space.free) free, minus \(held) reserved for unfinished tasks)" : ""
             throw Refused(
                 .storageFull,
                 """
-                This request needs \(amount), but repository "\(repository.name)" has only \(space.available) available.\(reserved) \
+                This request needs \(amount), but repository "\(repository.name)" has only \(space.available) available\(reserved). \
                 Delete disks or ISO files in that repository. `ovm storage ls` shows the free space of all repositories.
                 """)
         }

@@ -29,8 +29,8 @@ export function withoutCommands(text) {
   if (!HAS_COMMAND.test(text)) return text;
   return (
     text
-      .replace(/Use `--(memory|vcpus) \w+` or less\. Or omit `--start` to create \S+ without starting it/, (_, option) =>
-        option === "memory" ? "Choose less memory" : "Choose fewer virtual CPUs",
+      .replace(/Use `--(memory|vcpus) \w+( --vcpus \w+)?` or less\. Or omit `--start` to create \S+ without starting it/, (_, option, both) =>
+        option === "memory" ? `Choose less memory${both ? " and fewer virtual CPUs" : ""}` : "Choose fewer virtual CPUs",
       )
       .replace(/,? (?:for example )?with `--(?:soft|group \S+)`/g, "")
       // "To start the machine, run `ovm vm start web01`."

@@ -11,7 +11,7 @@ package protocol ConsolePort: Sendable {
 
     /// Returns the last output of a text console, at most ``ConsoleLimits/logBytes``. It is the console of the machine's newest domain,
     /// which may already be gone. The name does not select the log, because another machine may have had that name.
-    func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8]
+    func consoleLog(of machine: VirtualMachineID, in pool: PoolID) async throws(ConsoleFailure) -> [UInt8]
 
     /// Deletes the logs of deleted machines, and shortens those that have become too long. A log that cannot be changed stays.
     func tidyConsoleLogs(_ review: ConsoleLogReview) async

@@ -264,7 +264,7 @@ package actor AgentLoop {
                 This server (\(ownName)) is locked out of the pool, because an operator has run `ovm pool recover` on another server. \
                 First switch \(ownName) off, so that its virtual machines cannot run twice. Next, on a server that is still in the \
                 pool, such as \(name), run `ovm server declare-dead \(ownName)` and `ovm server remove \(ownName)`. \
-                Then boot \(ownName), empty its data directory, and run `ovm pool join` there.
+                Then boot \(ownName), rename its data directory, and run `ovm pool join` there.
                 """))
     }
 

@@ -107,7 +107,9 @@ struct KnownProvider: Sendable {
             let opening = "The identity provider at \(address.server) cannot be used"
             switch error.kind {
             case .temporary: throw .unavailable(cause: SentenceText.of(opening, cause: error.cause))
-            case .untrusted: throw .unsuitable(cause: "\(opening). \(SentenceText.of(error.cause))")
+            case .untrusted:
+                let hint = "A private certificate authority must be listed under `authorities` in sso.json."
+                throw .unsuitable(cause: "\(opening). \(SentenceText.of(error.cause)) \(hint)")
             case .authoritiesUnreadable: throw .notConfigured(cause: SentenceText.of(error.cause))
             }
         }

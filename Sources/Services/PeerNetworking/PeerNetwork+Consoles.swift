@@ -15,7 +15,7 @@ extension PeerNetwork: ConsoleGateway {
             throw .lost(cause: "The address of the virtual machine's server is not known yet.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw .faulty(cause: "The address \"\(peer.address)\" of server \(peer.name) does not have the form HOST:PORT.")
+            throw .faulty(cause: "The pool has an invalid address for server \(peer.name) (\(peer.address)). Report this as a bug in ovm.")
         }
         let loop = configuration.consoleLoops.next()
         let call = PeerConsoleCall(

@@ -46,7 +46,7 @@ struct Sandbox: Sendable {
         switch try child.run(check: check, onOutput: onOutput) {
         case .success(let end): try Self.check(end, of: job.program)
         case .failure(let failure):
-            throw .system("start the sandbox for \(job.program)", failure.code, check: "the sandbox's program \(words[0])")
+            throw .system("run \(words[0]), which starts the sandbox for \(job.program)", failure.code, check: words[0])
         }
     }
 

@@ -23,10 +23,11 @@ package struct ConsoleLogFolder: Sendable {
     private var claims: [ConsoleLogClaim] { DraftFile.names(in: path).compactMap(ConsoleLogClaim.init(fileName:)) }
 
     /// Returns the end of the newest log of a machine, also if the machine has got a new name since then.
-    package func tail(of machine: VirtualMachineID) throws(ConsoleFailure) -> [UInt8] {
+    package func tail(of machine: VirtualMachineID, in pool: PoolID) throws(ConsoleFailure) -> [UInt8] {
         try Self.claiming.withLock { _ throws(ConsoleFailure) in
-            guard let claim = claims.first(where: { $0.machine == machine }) else {
-                throw .noLog(cause: "The virtual machine has no console log in \(path) on its server.")
+            guard let claim = claims.first(where: { $0.pool == pool && $0.machine == machine }) else {
+                guard Self.time(of: path) != nil else { throw .noLog(cause: "The virtual machine's server has no folder \(path).") }
+                throw .faulty(cause: "The virtual machine has no console log on its server. A log begins with the next start.")
             }
             let files = files(ofDomainNamed: claim.name)
             return try ConsoleLogFile.tail(of: files.max { (Self.time(of: $0) ?? 0) < (Self.time(of: $1) ?? 0) } ?? files[0])
@@ -41,9 +42,9 @@ package struct ConsoleLogFolder: Sendable {
         Self.claiming.withLock { _ in
             let claims = claims
             guard !claims.contains(wanted) else { return }
-            // The numbers of another pool's machines mean nothing here. A server can leave one pool and join another.
-            for claim in claims where claim.name == wanted.name || claim.pool != wanted.pool { delete(claim) }
             let files = files(ofDomainNamed: wanted.name)
+            // The names `web` and `web--incoming` share a file, so equal names are not the only conflict.
+            for claim in claims where self.files(ofDomainNamed: claim.name).contains(where: files.contains) { delete(claim) }
             // A log without a claim comes from an unmanaged domain, so it is kept for its operator.
             for file in files where rename(file, "\(file).old") != 0 && errno != ENOENT { return }
             for former in claims where former.pool == wanted.pool && former.machine == wanted.machine {

@@ -25,8 +25,8 @@ extension XenHypervisor: ConsolePort {
         }
     }
 
-    package func consoleLog(of machine: VirtualMachineID) async throws(ConsoleFailure) -> [UInt8] {
-        try ConsoleLogFolder().tail(of: machine)
+    package func consoleLog(of machine: VirtualMachineID, in pool: PoolID) async throws(ConsoleFailure) -> [UInt8] {
+        try ConsoleLogFolder().tail(of: machine, in: pool)
     }
 
     package func tidyConsoleLogs(_ review: ConsoleLogReview) async { ConsoleLogFolder().tidy(review) }

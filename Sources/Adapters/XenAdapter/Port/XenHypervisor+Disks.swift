@@ -75,8 +75,8 @@ extension XenHypervisor {
             guard now - reported >= Self.slowness else { return }
             log.warning(
                 """
-                Domain \(domain) has ended, but its last disk writes have not reached the storage yet. Until then, the virtual machine \
-                cannot start. Check the storage. If the storage does not recover, restart this server.
+                Domain \(domain) has ended, but its last disk writes have not reached the storage yet. The virtual machine \
+                cannot start until they do. Check the storage. If the storage does not recover, restart this server.
                 """)
             return
         }

@@ -105,7 +105,10 @@ extension XenHypervisor {
         }
         try prepareDeviceModel(plan, what)
         try awaitMemory(for: configuration, what, context)
-        ConsoleLogFolder().claim(specification.name, for: specification.ownership)
+        // libxl will refuse a name that another domain has. The log of that domain must not change its owner.
+        if try !list(context).contains(where: { $0.name == specification.name.text }) {
+            ConsoleLogFolder().claim(specification.name, for: specification.ownership)
+        }
         let store = try XenStore(library)
         let building = OwnershipRecord.buildingPath(of: specification.uuid)
         try store.write(OwnershipRecord.text(of: specification.ownership), to: building)

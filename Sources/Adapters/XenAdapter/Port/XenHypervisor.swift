@@ -206,7 +206,7 @@ extension CallEnd {
         switch self {
         case .refused: .unreachable(reason: "The agent's earlier calls to Xen are stuck.", advice: XenHypervisor.checkXen)
         case .timedOut: .unreachable(reason: "Xen took too long to \(what).", advice: XenHypervisor.checkXen)
-        case .cancelled: .unreachable(reason: "The agent stopped waiting for Xen to \(what).")
+        case .cancelled: .unreachable(reason: "The agent cancelled its request to \(what).")
         }
     }
 }

@@ -97,7 +97,8 @@ struct AgentProcess {
         let loop = try await makeLoop(configuration, storage, stored, hypervisor, network, renewal, volumes, loops.next())
         let peer = try NetworkAddress.required(configuration.peerAddress)
         let consoles = ConsoleDesk(
-            server: ServerID(configuration.server), hypervisor: hypervisor, consoles: machines, network: network,
+            pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server), hypervisor: hypervisor,
+            consoles: machines, network: network,
             log: Logger(label: "ovm.consoles"))
         do {
             _ = try await network.listen(receiver: loop, consoles: consoles)

@@ -10,7 +10,7 @@ import WireFormat
 struct PoolRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Rebuild the pool from this server after most servers are lost.",
+        abstract: "Rebuild the pool from this server after the majority is lost.",
         discussion: """
             A pool needs more than half of its voting servers (the servers that elect the master). Use this command only if too few are \
             left and the lost servers will never return. Any changes that were stored only on the lost servers are gone.

@@ -64,6 +64,7 @@ struct SocketOpening: Sendable {
         } catch {
             channel.close(promise: nil)
             if Task.isCancelled { throw .cancelled }
+            if case TLSError.certificateRefused = error { throw AttemptFailure(opening: error) }
             throw .lost(cause: ConnectionFailureText.text(of: error))
         }
     }

@@ -19,7 +19,8 @@ extension OpenAPIDocument {
             [.optional("master", .text), Property("term", .integer), Property("index", .integer), .optional("servers", .integer)]),
         OpenAPIObject(
             "Problem",
-            "The reason why a request failed (RFC 9457). `detail` says what happened and what to do. `cure` has only what to do.",
+            "The reason why a request failed (RFC 9457). `detail` says what happened and what to do. `cure` has only what to do, "
+                + "and may be empty.",
             [
                 Property("type", .form(.problemType)), Property("title", .text), Property("status", .integer),
                 Property("detail", .text), Property("cure", .text), .optional("refusal", .form(.poolRefusal)), .optional("line", .integer),

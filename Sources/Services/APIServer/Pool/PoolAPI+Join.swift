@@ -67,7 +67,7 @@ extension PoolAPI {
                 .badRequest,
                 cause: "The joining server's host name \(APIRefusal.shown(name)) is neither an IP address nor a valid DNS name "
                     + "(letters, digits, hyphens and dots).",
-                cure: "Join again with a valid address for that server: `ovm pool join --query HOST:PORT`.")
+                cure: "Run `ovm pool join` again, and give the joining server's own address with `--query HOST:PORT`.")
         }
         return APIRefusal(
             .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(error.message)",

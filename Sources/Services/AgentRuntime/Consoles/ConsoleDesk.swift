@@ -8,6 +8,7 @@ package import PoolModel
 ///
 /// This runs outside the agent's loop, because the core does not know consoles.
 package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
+    private let pool: PoolID
     private let server: ServerID
     private let hypervisor: any HypervisorPort
     private let consoles: any ConsolePort
@@ -26,8 +27,9 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
     ///   - hypervisor: finds the domain of a placement.
     ///   - network: opens the consoles of other members.
     package init(
-        server: ServerID, hypervisor: any HypervisorPort, consoles: any ConsolePort, network: any ConsoleGateway, log: Logger
+        pool: PoolID, server: ServerID, hypervisor: any HypervisorPort, consoles: any ConsolePort, network: any ConsoleGateway, log: Logger
     ) {
+        self.pool = pool
         self.server = server
         self.hypervisor = hypervisor
         self.consoles = consoles
@@ -76,7 +78,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
 
     private func openHere(_ request: ConsoleRequest) async throws(ConsoleFailure) -> any ConsoleStream {
         switch request.kind {
-        case .log: return FinishedConsole(try await consoles.consoleLog(of: request.machine))
+        case .log: return FinishedConsole(try await consoles.consoleLog(of: request.machine, in: pool))
         case .display: return try await consoles.console(of: try await domain(of: request), .display)
         case .text: return try await openText(of: try await domain(of: request))
         }
