@@ -105,7 +105,7 @@ struct ConversionTests {
 
         #expect(taken?.contains("File exists") == true, "\(taken ?? "accepted")")
         #expect(try workshop.read("existing") == Array("mine".utf8))
-        #expect(changed?.hasPrefix("upload has changed since its upload.") == true, "\(changed ?? "accepted")")
+        #expect(changed?.hasPrefix("upload was changed on the server after its upload.") == true, "\(changed ?? "accepted")")
         #expect(!workshop.exists("draft"))
     }
 

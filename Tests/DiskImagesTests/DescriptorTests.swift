@@ -26,7 +26,7 @@ struct DescriptorTests {
                 "<!DOCTYPE a [<!ENTITY x SYSTEM \"file:///etc/passwd\">]>\n<a>&x;</a>", 1,
                 "has a DOCTYPE declaration, which is not supported"
             ),
-            ("<a>\n&x;</a>", 2, "has the unknown entity &x;"), ("<a>\n\n&</a>", 3, "has an unescaped \"&\""),
+            ("<a>\n&x;</a>", 2, "has the unknown XML entity &x;"), ("<a>\n\n&</a>", 3, "has an unescaped \"&\""),
             (
                 "<a><b></a>", 1,
                 """

@@ -347,7 +347,7 @@ struct CommandTests {
         let indexes = events.split(separator: "\n").compactMap { $0.split(separator: " ").first.flatMap { Int($0) } }
         #expect(!indexes.isEmpty && indexes == indexes.sorted() && indexes.allSatisfy { $0 > 3 })
         #expect(try output("pool show --at 0s").contains("late"))
-        #expect(try ovm("pool show --at 2011-06-30T08:00:00Z").errors.contains("No event before that time"))
+        #expect(try ovm("pool show --at 2011-06-30T08:00:00Z").errors.contains("no event before that time"))
         #expect(try ovm("pool diff 9..3").status != 0)
         #expect(try ovm("pool show --at 99999999").status == 1)
     }

@@ -90,7 +90,7 @@ struct DemoTests {
         let stopped = try scene.run("pool", "demo", "--dir", folder, "--stop")
 
         #expect(made.isOneSentenceOfEach && made.errors.contains("does not belong to an earlier demo"), "\(made.errors)")
-        #expect(stopped.isOneSentenceOfEach && stopped.errors.contains("No demo was started"), "\(stopped.errors)")
+        #expect(stopped.isOneSentenceOfEach && stopped.errors.contains("There is no demo in"), "\(stopped.errors)")
         #expect(try BootstrapTests.snapshot(folder) == before)
     }
 

@@ -123,7 +123,8 @@ struct HelpTests {
     func suggestsCommands() throws {
         let outcome = try ProgramScene().run("vm", "strat", "web01")
 
-        #expect(outcome.errors == "ovm: There is no command `ovm vm strat`. Did you mean start? `ovm vm --help` lists the commands.\n")
+        #expect(
+            outcome.errors == "ovm: There is no command `ovm vm strat`. Did you mean `ovm vm start`? `ovm vm --help` lists the commands.\n")
     }
 
     @Test(
@@ -137,7 +138,8 @@ struct HelpTests {
         let outcome = try ProgramScene().run(line.split(separator: " ").map(String.init) + ["x"])
 
         #expect(outcome.status == 2)
-        #expect(outcome.errors.contains("There is no command `ovm \(line)`. Did you mean \(ours)?"), "\(outcome.errors)")
+        let group = line.prefix { $0 != " " }
+        #expect(outcome.errors.contains("There is no command `ovm \(line)`. Did you mean `ovm \(group) \(ours)`?"), "\(outcome.errors)")
     }
 
     @Test("without a pool file or a reachable pool, the error has a cause and a remedy")

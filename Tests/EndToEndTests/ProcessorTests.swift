@@ -42,7 +42,7 @@ struct ProcessorTests {
         _ = try scene.start("agent", "run", "--data", bravo, "--log-level", "error")
         try scene.eventually("bravo's CPUs") { try scene.run("server", "show", "bravo", "--pool", pool).output.contains(features) }
         let shown = try scene.run("server", "show", "alpha", "--pool", pool).output
-        #expect(shown.contains("to bravo: it lacks rtm, avx512f"), "\(shown)")
+        #expect(shown.contains("to bravo: its CPUs lack rtm, avx512f"), "\(shown)")
         #expect(shown.contains("16, 1 socket of 8 cores of 2 threads, 1 NUMA node"), "\(shown)")
         let listed = try scene.run("server", "ls", "-o", "wide", "--pool", pool).output
         #expect(listed.contains("CPU") && listed.contains("Older"), "\(listed)")

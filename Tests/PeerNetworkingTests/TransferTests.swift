@@ -314,7 +314,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
     func refusesTheWrongOne() async throws {
         try await Scene.with { scene in
             let refusal = PeerFrame.transferEnd(
-                TransferFailure("The target server expected this migration from a different server."))
+                TransferFailure("The migration did not come from the expected source server."))
             let (there, here) = (try Scene.transfer(with: 2), try Scene.transfer(with: 1))
             let early = try await scene.intruder(3)
             try early.send(scene.call(as: 3))

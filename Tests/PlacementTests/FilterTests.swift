@@ -171,7 +171,8 @@ struct FilterTests {
         }
 
         #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Mount the disk's storage on server alpha"))
+        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Choose a path inside a storage folder"))
+        #expect(cure(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
         #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
         #expect(cure(.notPreferred, .lost).hasSuffix("Or allow all servers: `ovm vm set web --preferred \"\"`."))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
@@ -218,7 +219,7 @@ struct FilterTests {
         }
         #expect(
             reasons == [
-                "gamma": "lacks CPU features that the guest may be using on server alpha (pse)",
+                "gamma": "lacks CPU features that the machine may need (pse)",
                 "delta": "has B CPUs, but the guest needs the same CPU vendor as on server alpha",
             ])
     }

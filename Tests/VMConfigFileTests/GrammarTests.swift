@@ -74,7 +74,7 @@ struct GrammarTests {
             ("a = [ 1, foo(2) ]", "1:10: A vm.cfg cannot contain code, such as the call foo(...)."),
             ("a = [ x for x in y ]", "1:7: The word x is not in quotes."),
             ("a = 'x", "1:5: The string has no closing quote."), ("a = 'x\n'", "1:5: The string has no closing quote."),
-            ("a = [ 1, 2\nb = 3", "2:1: The word \"b\" is not allowed after a value."),
+            ("a = [ 1, 2\nb = 3", "2:1: The word \"b\" is unexpected here."),
             ("\na = [ 1, [ 2 ]", "2:5: The bracket is never closed."),
             ("a = ", "1:5: The file ends too early."), ("a =\n1", "1:4: The line ends too early."),
             ("a = 08", "1:5: The value \"08\" is not a valid number"),

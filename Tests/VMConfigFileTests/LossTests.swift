@@ -10,7 +10,7 @@ struct LossTests {
             ("uuid = None", 1, "The key `uuid` is ignored, because its value is None."),
             ("wibble = [ None ]", 10, "The key `wibble` contains `None`, which ovm reads as an empty string."),
             ("wibble = { 'a': None }", 10, "The key `wibble` contains `None`, which ovm reads as an empty string."),
-            ("disk = ''", 8, "The key `disk` should be a list. The empty string is read as an empty list."),
+            ("disk = ''", 8, "The value of `disk` is an empty string, not a list. Write disk = []."),
             ("disk = [ '/a,,xvda,discard,no-discard' ]", 10, "The disk parameter `discard` is set twice. The last value is used."),
             ("disk = [ '/a,,xvda,trusted,untrusted' ]", 10, "The disk parameter `trusted` is set twice. The last value is used."),
             ("disk = [ '/a,,xvda,cdrom,devtype=disk' ]", 10, "The disk parameter `devtype` is set twice. The last value is used."),

@@ -45,7 +45,7 @@ package struct DiskImageTool: Sendable {
             let isEmpty = member.length == 0
             // The file must still be the one that was inspected.
             if !isEmpty, try ImageHeader(of: image).format != member.format {
-                throw image.refusal("has changed since its upload", "Upload the file again.")
+                throw image.refusal("was changed on the server after its upload", "Upload the file again.")
             }
             let target = try DraftFile(draft, bytes: Int64(member.size.count) << 20)
             if !isEmpty, try !shareBlocks(of: member, in: source, at: path, with: target, stop) {

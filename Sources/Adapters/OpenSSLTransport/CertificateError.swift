@@ -33,7 +33,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .chainRefused(.notVerified(_, _, let reason)):
             "The certificate could not be verified (\(reason)). Check this computer's clock, and that this pool issued the certificate."
         case .chainRefused(.wrongRole(let identity)):
-            "This server's certificate is that of an operator (\(identity)). Restore the server's own certificate and key."
+            "This server is using an operator's certificate (\(identity)). Restore the server's own certificate and key."
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):

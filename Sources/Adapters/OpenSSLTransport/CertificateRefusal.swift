@@ -50,7 +50,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .foreignPool(let identity):
             "The presented certificate belongs to another pool (\(identity)). Use a certificate that this pool issued."
         case .wrongRole(let identity):
-            "The other side is not a server. Its certificate is that of an operator (\(identity))."
+            "The other side presented an operator's certificate (\(identity)) instead of a server certificate."
         case .otherKey:
             """
             The TLS key at this address has changed. If the server has left or rejoined the pool, use another server's address. \
@@ -59,7 +59,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .unknownServer(let identity):
             """
             The remote server claims ID \(identity.serverID?.description ?? identity.uri), but its TLS key is not registered for that ID. \
-            It is probably a server that was removed from the pool. To use it again, run `ovm pool join` there with a new data directory.
+            That server was probably removed from the pool. To add it back, run `ovm pool join` on it with a new data directory.
             """
         case .authorityNotPresented:
             """

@@ -79,7 +79,7 @@ package final class TLSContext: @unchecked Sendable {
         let isSet =
             SSL_CTX_use_certificate(handle, credential.certificate.handle) == 1
             && SSL_CTX_use_PrivateKey(handle, credential.key.handle) == 1 && SSL_CTX_check_private_key(handle) == 1
-        try check(isSet, "using our certificate")
+        try check(isSet, "loading this computer's certificate")
         if configuration.role == .queryServer, case .authority(let authority) = configuration.trust {
             try check(ovm_SSL_CTX_add1_chain_cert(handle, authority.handle) == 1, "presenting the authority")
         }

@@ -22,7 +22,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
     case configurationRefused(CertificateError)
     /// The PEM file with the authorities for a web server cannot be loaded.
     case authoritiesUnreadable(path: String, queue: [OpenSSLFailure])
-    /// OpenSSL failed during `operation`. Only a lack of memory or a broken installation can cause this.
+    /// OpenSSL failed during `operation`. The causes include a lack of memory and a certificate that OpenSSL finds too weak.
     case libraryFailed(operation: String, queue: [OpenSSLFailure])
 
     /// One sentence for the cause and one for what to do.
@@ -42,7 +42,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .handshakeTimedOut(let time):
             "The other side did not finish the TLS handshake within \(time). Check the network and the agent on the other side."
         case .closedDuringHandshake:
-            "The other side closed the connection during the TLS handshake. Look for the cause in the log of the other side."
+            "The other side closed the connection during the TLS handshake. Look for the cause in its log."
         case .truncated:
             "The other side disconnected unexpectedly. Check that it is still running."
         case .protocolViolated(let queue):
@@ -54,7 +54,7 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .authoritiesUnreadable(let path, let queue):
             "The trusted CA certificates cannot be read from \(path)\(queue.clause). Check that this path is a readable PEM file."
         case .libraryFailed(let operation, let queue):
-            "OpenSSL failed while \(operation)\(queue.clause). Check the free memory and the installation of libssl 3."
+            "OpenSSL failed while \(operation)\(queue.clause)."
         }
     }
 

@@ -48,9 +48,9 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             "The data directory \(path) does not belong to a pool. Run `ovm pool bootstrap` or `ovm pool join` first."
         case .alreadyFounded(let path):
             """
-            The data directory \(path) already belongs to a pool and will not be overwritten. To start its agent, run \
-            `systemctl enable --now ovm-agent`. If that pool no longer exists, you can delete the directory. \
-            For a different pool, choose another data directory.
+            The data directory \(path) already belongs to a pool and will not be overwritten. To keep using that pool, run \
+            `systemctl enable --now ovm-agent`. To use a different pool, choose another data directory. \
+            Delete \(path) only if its pool no longer exists.
             """
         case .badConfiguration(let path, let reason):
             "\(path) cannot be used, because \(reason). Correct the file, or restore it from a backup."

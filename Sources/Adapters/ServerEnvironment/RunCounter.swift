@@ -70,11 +70,13 @@ package struct RunCounter: Hashable, Sendable {
         guard FileManager.default.fileExists(atPath: file) else { return 0 }
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
+            // A new data directory replaces the inner file, but a damaged outer file would also stop the join.
+            let deletion = file == outerFile ? "delete the damaged file and " : ""
             throw .failed(
-                cause: "The file \(file) is damaged, so ovm cannot check whether \(directory.path) was restored from a backup.",
+                cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
-                    If you are sure that it was not, run `rm -f \(innerFile) \(outerFile)`. If it was restored, delete only \
-                    \(outerFile), remove this server from the pool, and join it again with a new data directory.
+                    If you are sure that the directory was not restored, run `rm -f \(innerFile) \(outerFile)`. \
+                    Otherwise, remove this server from the pool. Then \(deletion)join the pool again with a new data directory.
                     """)
         }
         return number

@@ -54,12 +54,12 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "A dump needs the state `crashed` or `shutdown`, but domain \(number) is in another state."
+            "The machine's domain (ID \(number)) is not in the state `crashed` or `shutdown`."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number):
-            "The suspend was aborted, because the agent stopped. The guest (domain \(number)) is running again."
+            "The agent stopped before the memory was saved. The guest (domain \(number)) is running again."
         case .noSuchImage(let path):
-            "The memory image \(path) is missing. To boot the guest without it, run `ovm vm stop NAME --force`, then start the machine."
+            "The memory image \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."
         case .anotherDomainCame: "The source server sent a different virtual machine than the target server expected."
         case .deviceTaken(let device, let number): "Domain \(number) already has a device named \(device)."
         case .noSuchDrive(let device, let number): "Domain \(number) has no drive \(device)."

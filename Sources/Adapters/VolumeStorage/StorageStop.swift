@@ -16,7 +16,7 @@ enum StorageStop: Error, Hashable, Sendable {
     /// The original does not fit into its copy. A copy has at least the size that the pool has recorded for the original.
     static func tooLarge(_ original: String, bytes: Int64) -> StorageStop {
         let size = Mebibytes(roundingUp: bytes)
-        return .other("The copy would be too small for the original disk (\(original)). Request a size of at least \(size.count)M.")
+        return .other("The copy cannot be smaller than the original disk (\(original)). Request a size of at least \(size.count)M.")
     }
 
     /// The system refused a call.
@@ -49,9 +49,9 @@ enum SystemText {
     /// This server as the subject of a sentence. A failed task does not show its server, and the engines do not know the server's name.
     static var thisServer: String {
         var buffer = [CChar](repeating: 0, count: 256)
-        guard gethostname(&buffer, 255) == 0 else { return "The server that ran the task" }
+        guard gethostname(&buffer, 255) == 0 else { return "The host that ran the task" }
         let name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        return "The server with the host name \(name)"
+        return "The host \(name)"
     }
 
     /// Returns the meaning of an `errno` value, for example "No space left on device". This function is thread-safe.

@@ -66,7 +66,7 @@ package enum PeerFrameCoding {
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
-            throw WireError("The message has changes that a newer version of ovm made to the pool. Update ovm on this server.")
+            throw WireError("This server cannot forward data from a newer version of ovm. Update ovm on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

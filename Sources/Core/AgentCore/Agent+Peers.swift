@@ -84,8 +84,8 @@ extension Agent {
                 """
                 This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check \
                 the network between the servers. If the network works, run `ovm server ls` on another server. \
-                Only if that shows a master: (1) run `ovm server remove \(name)` there; \
-                (2) run `ovm pool join` on \(name), with an empty data directory.
+                Continue only if the list shows a master. On that other server, run `ovm server remove \(name)`. \
+                Then, on \(name), run `ovm pool join` with an empty data directory.
                 """))
     }
 

@@ -21,8 +21,8 @@ package struct DomainRestorer: Hashable, Sendable {
             return "The agent is waiting until the service \(name) has finished restoring domains."
         }
         return """
-            The agent is blocked, because the service \(name) is enabled. That service could start a second copy of a virtual machine \
-            at boot. Run `\(switchOffCommand)` on server \(server).
+            The agent on \(server) refuses to start virtual machines while the service \(name) is enabled. That service could start a \
+            second copy of a virtual machine at boot. Run `\(switchOffCommand)` on server \(server).
             """
     }
 }

@@ -22,7 +22,7 @@ extension PoolCommand {
     fileprivate var causeOfSize: String {
         switch self {
         case .machine(_, .putTag): "The request to set a tag is too large."
-        case .changeSettings: "The request lists too many paths."
+        case .changeSettings: "The request is too large, because it lists too many paths."
         default: "The request is too large."
         }
     }

@@ -86,7 +86,7 @@ package enum PoolRecoveryRefusal: Error, Hashable, Sendable {
         switch self {
         case .unreadable(let message): message
         case .notAMember:
-            "This server is not a member of the pool. Run `ovm pool recover` on a server that is still a member."
+            "This server cannot recover the pool, because it is not a member. Run `ovm pool recover` on a server that is still a member."
         case .onlyVoter:
             "This server is the only voting server, so the pool needs no recovery. Start this server's agent: `systemctl start ovm-agent`."
         }

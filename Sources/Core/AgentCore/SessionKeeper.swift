@@ -61,8 +61,9 @@ extension Agent {
         if server.storage != identity.storage {
             halt(
                 """
-                The data directory of this server (\(server.name)) has a different ID than when the server joined the pool. \
-                Run `ovm server remove \(server.name)` on another server, then join \(server.name) again with an empty data directory.
+                This server (\(server.name)) is not using the data directory with which it joined the pool. \
+                On another server, run `ovm server remove \(server.name)`. \
+                Then, on \(server.name), run `ovm pool join` with an empty data directory.
                 """, &effects)
             return false
         }
@@ -125,8 +126,8 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The service \(restorer.name) must not be enabled on this server. \
-                    After a reboot, the service would keep the server out of the pool. \
+                    The service \(restorer.name) is enabled on this server. \
+                    If it stays enabled, the agent will refuse to start virtual machines after the next reboot. \
                     Disable the service now: `\(command)`.
                     """))
         }

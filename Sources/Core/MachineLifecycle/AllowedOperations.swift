@@ -128,7 +128,7 @@ extension VirtualMachine {
 
     private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {
         if operation == .rename || operation == .delete, status == .suspended {
-            return "The machine must be powered off. Resume it (`ovm vm resume \(name)`), then stop it."
+            return "Resume it (`ovm vm resume \(name)`), stop it, then try again."
         }
         if let step = step(towards: operation) {
             let verb = step.rawValue

@@ -7,7 +7,10 @@ extension VirtualMachine {
         if case .resize? = placement?.order?.action {
             throw Refused(
                 .machineStateForbids,
-                "The memory or CPUs of virtual machine \(name) are being changed. \(adviceToWait), then change the devices.")
+                """
+                The devices of virtual machine \(name) cannot be changed now, because its memory or CPUs are being changed. \
+                \(adviceToWait), then try again.
+                """)
         }
         try requireHardware(for: change.operation)
         var step = MachineStep(self, servers)
@@ -35,7 +38,7 @@ extension VirtualMachine {
         guard let change = deviceChange else { return }
         throw Refused(
             .machineStateForbids,
-            "\(change.operation.subject) of virtual machine \(name) is being changed. \(adviceToWait), then try again to \(request).")
+            "\(change.operation.subject) of virtual machine \(name) is being changed. \(adviceToWait), then \(request).")
     }
 
     /// Xen changes the medium of emulated drives only.

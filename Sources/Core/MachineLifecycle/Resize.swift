@@ -37,7 +37,7 @@ extension VirtualMachine {
             return once(
                 operation, attempts,
                 otherwise: """
-                    The hypervisor did not apply the new size. The virtual machine has \(domain.memory) of memory and \
+                    The hypervisor did not apply the change. The virtual machine currently has \(domain.memory) of memory and \
                     \(domain.virtualCPUs) virtual CPUs.
                     """)
         }

@@ -151,7 +151,7 @@ extension PlacementRefusal {
             }
             return """
                 Detach the disk from \(holder.name) (`ovm vm disk detach`), or stop \(holder.name) first: `ovm vm stop \(holder.name)`. \
-                If the guests share a cluster file system on this disk, set its access mode to `w!` in both vm.cfg files.
+                If the guests share a cluster file system on this disk, set the disk's access mode to `w!` in both vm.cfg files.
                 """
         case .diskElsewhere(let path, _):
             return """
@@ -167,7 +167,7 @@ extension PlacementRefusal {
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
-                Mount the repository there, or use another server. \
+                Make the repository available on the server that should run \(machine). \
                 `ovm storage show \(repository)` lists the servers that see the repository.
                 """
         case .storageNotMounted(let root):

@@ -21,12 +21,16 @@ extension PlacementDecision {
         // Disks come first, because they also keep the machine from other servers.
         for (_, refusal) in refused { if let cure = refusal.cure(for: machine) { return cure } }
 
-        let cure = refused.sorted { ($0.refusal.rank, $0.server) < ($1.refusal.rank, $1.server) }.lazy
-            .compactMap { $0.refusal.cure(on: $0.server, for: machine, status) }.first
+        let cure = refused.sorted { ($0.refusal.rank, $0.refusal.shortage, $0.server) < ($1.refusal.rank, $1.refusal.shortage, $1.server) }
+            .lazy.compactMap { $0.refusal.cure(on: $0.server, for: machine, status) }.first
         guard refused.contains(where: { $0.refusal == .notPreferred }) else {
-            return cure ?? "The pool needs another server. To add one, run `ovm pool token create`."
+            return cure ?? "The pool needs another server. To create a join token for a new server, run `ovm pool token create`."
         }
         let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
+        // The other advice may discard the memory image, so the harmless advice comes first.
+        if status == .suspended, let cure {
+            return "Allow all servers: \(allowAll). If that does not help, \(cure.prefix(1).lowercased())\(cure.dropFirst())"
+        }
         return cure.map { "\($0) Or allow all servers: \(allowAll)." } ?? "Allow all servers: \(allowAll)."
     }
 }
@@ -54,6 +58,15 @@ extension PlacementRefusal {
         }
     }
 
+    /// The missing MiB or virtual CPUs. Of servers with the same rank, the advice is about the one that lacks least.
+    fileprivate var shortage: Int {
+        switch self {
+        case .notEnoughMemory(let needed, let free): needed.count - free.count
+        case .notEnoughProcessors(let needed, let free): needed - free
+        default: Int.max
+        }
+    }
+
     /// Returns the advice that makes this server suitable. Nil if the obstacle is not the server's.
     fileprivate func cure(on server: ServerName, for machine: VirtualMachineName, _ status: MachineStatus) -> String? {
         let isSuspended = status == .suspended
@@ -68,26 +81,29 @@ extension PlacementRefusal {
         switch self {
         case .inMaintenance: return "End the maintenance: `ovm server maintenance off \(server)`."
         case .imageNotReached(let image):
-            let advice = image.root.map { "Mount \($0) on a running server" } ?? "Try again when server \(image.name) can take \(machine)"
+            let advice = image.root.map { "Mount \($0) on a running server" } ?? "Make server \(image.name) available again"
             return "\(advice), \(discard)"
         case .notEnoughMemory: return makeRoom + orResize("less memory", "--memory SIZE")
         case .notEnoughProcessors: return makeRoom + orResize("fewer CPUs", "--vcpus COUNT")
         case .notEnoughNetwork: return makeRoom + orEdit("lower the `rate` of the network interfaces")
         case .notEnoughDisk: return "Add local storage to server \(server), or use smaller disks."
-        case .brokenRule(let conflict): return conflict.cure ?? "Ask a manager to change that rule."
+        case .brokenRule(let conflict): return conflict.cure ?? "Ask someone with the role `manager` to change that rule."
         case .stopped: return "Start the agent on server \(server): `systemctl start ovm-agent`."
         case .joining: return "Try again when server \(server) has joined. `ovm server ls` shows its status."
         case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
-        case .storageNotSeen: return "Mount the disk's storage on server \(server)" + orEdit("correct the path")
+        case .storageNotSeen where status == .poweredOff || status == .error:
+            return "Choose a path inside a storage folder: `ovm vm edit \(machine)`. `ovm server show \(server)` lists these folders."
+        case .storageNotSeen: return "Make the disk's folder a storage folder of server \(server)."
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended: return "Make a server with matching CPUs available, \(discard)"
-        case .processorDiffers, .hypervisorOlder: return "To move \(machine) anyway, stop the machine and start it again."
+        case .processorDiffers, .hypervisorOlder: return "To move \(machine) anyway, stop it and start it again."
         case .storageNotShared:
             return "To migrate \(machine), first replace that disk with a copy in a shared repository."
                 + " `ovm storage ls` lists the repositories."
-        case .withoutRole: return "The pool needs a server with the role `vm`. To add one, run `ovm pool token create`."
+        case .withoutRole:
+            return "The pool needs a server with the role `vm`. To create a join token for a new server, run `ovm pool token create`."
         case .notPreferred, .leftOut, .runsThere, .seenOutside, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
             .repositoryNotSeen, .storageNotMounted:
             return nil

@@ -171,7 +171,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         if let vendor = gap.vendor { return "has \(vendor) CPUs, but the guest needs the same CPU vendor as on server \(server)" }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
-        return "lacks CPU features that the guest may be using on server \(server) (\(names))"
+        return "lacks CPU features that the machine may need (\(names))"
     }
 
     /// The reason with its figures, as a text that follows a server's name.
@@ -199,7 +199,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
-        case .storageNotSeen(let path): "cannot use \(path), because that path is outside the server's storage"
+        case .storageNotSeen(let path): "cannot use \(path), because that path is outside the server's storage folders"
         case .storageNotMounted(let root): "has not mounted the shared storage \(root)"
         case .bridgeMissing(let bridge): "has no bridge \(bridge)"
         case .brokenRule(let conflict): conflict.refusal

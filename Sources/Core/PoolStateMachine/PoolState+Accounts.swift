@@ -202,7 +202,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                This server's single sign-on settings are not valid. In the file sso.json in its data directory, set `issuer` to an \
+                This server's single sign-on settings are not valid. In sso.json in the server's data directory, set `issuer` to an \
                 address of at most \(limit.upperBound) bytes.
                 """)
         }

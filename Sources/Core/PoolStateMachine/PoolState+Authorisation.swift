@@ -58,7 +58,12 @@ extension PoolState {
     }
 
     static func notOwner(of noun: String, _ entry: PoolEntry) -> Refused {
-        Refused(.notAllowed, "\(entry.principal.subject) has no permission for this change. Ask a manager, or the owner of the \(noun).")
+        Refused(
+            .notAllowed,
+            """
+            \(entry.principal.subject) has no permission for this change. \
+            Ask the \(noun)'s owner or someone with the role `manager` to make the change.
+            """)
     }
 
     /// - Parameter role: the role of the entry's principal.

@@ -52,7 +52,7 @@ extension PoolState {
         } else if !repositories.isEmpty {
             cure = "Create a new disk with `ovm disk create`, or ask an administrator to make this change."
         } else {
-            cure = "Ask an administrator to make this change, or to release the path to all users: `ovm pool set --release PATH`."
+            cure = "Ask an administrator to make this change, or to allow the path for all users: `ovm pool set --release PATH`."
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")
     }

@@ -72,13 +72,13 @@ extension PoolState {
             if case .suspended(let image) = machine.phase { image.server == server.id && image.root == nil } else { false }
         }
         guard let machine = held.first else { return }
-        let resumption = directory[server.id].isHeard ? "Resume" : "Bring the server back and resume"
+        let images = held.count > 1 ? "images of \(held.count) suspended virtual machines, including" : "image of suspended virtual machine"
+        let condition = directory[server.id].isHeard ? "" : " when \(server.name) is reachable again"
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) cannot be removed, because its local disk holds the memory image of the suspended virtual machine \
-            \(machine.name)\(held.count > 1 ? " (one of \(held.count) such machines)" : ""). \
-            \(resumption) \(machine.name), or discard the memory image: `ovm vm stop \(machine.name) --force`.
+            Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name). \
+            Resume \(machine.name)\(condition), or discard the memory image: `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

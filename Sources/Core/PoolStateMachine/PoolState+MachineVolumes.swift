@@ -14,8 +14,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The configuration does not contain \(PoolLimits.bounded(path)), the path of the new \(volume.mention). \
-                    List this path under `disk` in the configuration.
+                    The vm.cfg does not contain \(PoolLimits.bounded(path)), the path of the new \(volume.mention). \
+                    Add this path to the `disk` list in the vm.cfg.
                     """)
             }
             guard volume.kind != .iso || !disk.access.isWritten else {

@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The pool allows at most \(PoolLimits.releasedPaths) paths for `--release`. \
-                To make room, replace several of them with \
+                The list of paths that users may use for disks is limited to \(PoolLimits.releasedPaths) entries. \
+                Replace several paths with \
                 their parent folder: `ovm pool set --release PARENT --unrelease PATH1 --unrelease PATH2`.
                 """)
         }

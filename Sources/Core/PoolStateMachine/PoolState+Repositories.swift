@@ -108,7 +108,7 @@ extension PoolState {
             else {
                 throw Refused(
                     .invalidValue,
-                    "The folder \(location) contains operating system files. Choose a folder that is only for the pool's disks.")
+                    "The folder \(location) is in an area reserved for the operating system. Choose a folder elsewhere, such as /OVS/main.")
             }
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)

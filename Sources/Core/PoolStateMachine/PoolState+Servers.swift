@@ -271,7 +271,7 @@ extension PoolState {
         try requireNoMigrations(on: server)
         try requireNoJobs(on: server)
         guard activeServers.count > 1 else {
-            throw Refused(.serverInUse, "The last server of a pool cannot be removed. First run `ovm pool join` on a new server.")
+            throw Refused(.serverInUse, "The last server of a pool cannot be removed. First add another server with `ovm pool join`.")
         }
         // The pool does not wait for images that this server had to delete.
         leaveImages(to: id, "was removed from the pool", entry)
@@ -352,7 +352,7 @@ extension PoolState {
                 throw Refused(.tokenUsed, "The join token was used by another server. \(advice)")
             }
             guard servers[server]?.isRemoved == false else {
-                throw Refused(.tokenUsed, "This server has already used the join token, and was later removed from the pool. \(advice)")
+                throw Refused(.tokenUsed, "This server already used the join token before its removal from the pool. \(advice)")
             }
             return .server(server)
         }

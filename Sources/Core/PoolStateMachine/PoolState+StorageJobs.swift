@@ -117,7 +117,8 @@ extension PoolState {
             return """
                 The task waits for a server that has the role `utility` and can access \
                 \(names.count > 1 ? "the repositories" : "repository") \
-                \(Self.enumeration(names.map { "\"\($0)\"" })). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers.
+                \(Self.enumeration(names.map { "\"\($0)\"" })). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers \
+                that have access.
                 """
         }
         return "The task waits for a server with the role `utility`. `ovm server ls` lists the servers."

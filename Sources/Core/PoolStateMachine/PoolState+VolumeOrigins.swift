@@ -70,8 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    A copy of \(original.mention) cannot be \(definition.kind.nounWithArticle). \
-                    Create the copy as \(original.kind.nounWithArticle) instead.
+                    You cannot create \(definition.kind.nounWithArticle) from \(original.mention). \
+                    Copy it to a new \(original.kind.noun) instead.
                     """)
         }
         let wanted = size ?? original.size

@@ -29,7 +29,7 @@ extension PoolState {
             let next = try plan(definition, as: number, owners, entry)
             guard names.insert(definition.name).inserted, paths.insert(path(of: next.volume)).inserted else {
                 throw Refused(
-                    .volumeNameTaken, "The request has the name \"\(definition.name)\" twice. Choose a different name for each disk.")
+                    .volumeNameTaken, "The request uses the name \"\(definition.name)\" twice. Choose a different name for each disk.")
             }
             planned.append(next)
         }

@@ -40,8 +40,8 @@ extension PoolState {
         let users = machines(having: volume).compactMap { machines[$0] }
         if !users.isEmpty {
             guard let machine = users.first(where: sight.sees) else {
-                let action = volume.kind == .iso ? "eject the CD" : "detach the disk"
-                return ("another user's virtual machine uses it", "Ask a manager to \(action) first.")
+                let action = volume.kind == .iso ? "eject the ISO file" : "detach the disk"
+                return ("another user's virtual machine uses it", "Ask someone with the role `manager` to \(action) first.")
             }
             // The command tries device names first, such as xvda, d0p1 or 51712. With such a disk name, it could detach another disk.
             let name = volume.name.text
@@ -52,7 +52,9 @@ extension PoolState {
                 : "Detach the disk: `ovm vm disk detach \(machine.name) \(isLikeDevice ? "DEVICE" : name)`."
             return ("virtual machine \(machine.name) uses it", cure)
         }
-        return template(having: volume).map { ("template \"\($0.name)\" uses it", "Delete the template: `ovm template rm \($0.name)`.") }
+        return template(having: volume).map {
+            ("template \"\($0.name)\" uses it", "Delete the whole template instead: `ovm template rm \($0.name)`.")
+        }
     }
 
     func existing(_ reference: VolumeReference) throws(Refused) -> Volume {
@@ -155,8 +157,8 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved for all accounts, because \(reason). Instead, create a template from \(source), \
-                and approve the template.
+                \(volume.subject) cannot be approved for use by all accounts, because \(reason). \
+                Instead, create a template from \(source), and approve the template.
                 """)
         }
         if isApproved { try requireReady(volume) }

@@ -389,7 +389,7 @@ extension RaftNode {
         guard configuration.allVoters != [id] else {
             return effects.append(
                 .notice(
-                    "This server's data disk hangs. The server remains the master, because it is the only voting server. Check the disk."))
+                    "The disk with this server's data directory hangs. No other server can take over as master. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

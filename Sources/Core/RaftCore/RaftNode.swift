@@ -303,7 +303,7 @@ extension RaftNode {
         guard offset <= totalSize, count <= totalSize - offset else {
             return "it has data beyond the end of a \(totalSize)-byte snapshot"
         }
-        return count > 0 || totalSize == 0 ? nil : "it should carry a piece of the pool's state, but is empty"
+        return count > 0 || totalSize == 0 ? nil : "the snapshot data is missing"
     }
 }
 

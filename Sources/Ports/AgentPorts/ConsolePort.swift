@@ -151,7 +151,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .noLog:
             "To turn on console logs, add XENCONSOLED_ARGS=\"--log=guest\" to /etc/default/xen on that server. Then reboot the server."
         case .tooMany: "Close another console, or try again later."
-        case .notAllowed: "Log in again with an account that may open this console."
+        case .notAllowed: "Log in again with an account that is allowed to open this console."
         case .faulty: ""
         case .lost: "Connect again. If that fails, check the virtual machine (`ovm vm ls`) and its server (`ovm server ls`)."
         }

@@ -87,9 +87,10 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .refusedBefore(let path, let mark):
             """
-            The disk refused an earlier write to the pool database \(path), so recent changes may be missing. Check the disk.
-            If the disk is faulty: replace it, remove this server from the pool, and join the server again.
-            If the disk is healthy: reboot this server to discard cached data, then delete \(mark) and start the agent.
+            An earlier write to the pool database \(path) failed with a disk error, so recent changes may be missing. Check the disk.
+              If the disk is faulty: replace it, remove this server from the pool, and join the server again.
+              If the disk is healthy: first reboot this server, so that Linux rereads the database from the disk. \
+            Then delete \(mark) and start the agent.
             """
         case .schemaTooNew(let found, let supported):
             """

@@ -185,6 +185,13 @@ package final class PoolAPI: Sendable {
         return refusal
     }
 
+    static func agentStopped() -> APIRefusal {
+        var refusal = APIRefusal(
+            .noMaster, cause: "This server cannot handle the request, because its agent has stopped.", cure: "Use another server.")
+        refusal.retryAfterSeconds = APILimits.retryAfterSeconds
+        return refusal
+    }
+
     /// Adds a full stop to `text` if it has none.
     static func sentence(_ text: String) -> String { text.hasSuffix(".") ? text : text + "." }
 }

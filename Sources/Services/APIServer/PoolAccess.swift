@@ -101,7 +101,7 @@ struct PoolAccess: Sendable {
                         index: state.appliedIndex == context.index ? context.index : nil)
                 }
             }
-            guard let found else { throw PoolAPI.noMaster("this server's agent has stopped.", suspectsMajority: false) }
+            guard let found else { throw PoolAPI.agentStopped() }
             return try found.get()
         }
 

@@ -76,7 +76,7 @@ package actor CertificateRenewal {
             }
             wanted = nil
         } catch {
-            let opening = "The pool's new certificate authority cannot be used."
+            let opening = "This server cannot switch to the pool's new certificate authority."
             switch error {
             // An agent has made this authority, so an operator cannot replace its parts.
             case .keyMismatch, .malformed, .unsupportedKey:
@@ -112,7 +112,7 @@ extension CertificateRenewal: AuthorityPort {
             return PoolAuthority(
                 key: made.certificate.publicKeyFingerprint, certificate: made.certificate.pem, privateKey: made.key.pem)
         } catch {
-            log.error("No new certificate authority could be created. \(error.message)")
+            log.error("The agent could not create a new certificate authority. \(error.message)")
             return nil
         }
     }

@@ -52,15 +52,20 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
     init(_ bytes: [UInt8]) throws(SignOnFailure) {
         guard let keys = JSONValue.object(in: bytes)?.keys else { throw Self.failure("the file is not a JSON object") }
         let known = CodingKeys.allCases.map(\.rawValue)
-        if let unknown = keys.filter({ !known.contains($0) }).min() { throw Self.failure("the key `\(unknown.prefix(40))` is unknown") }
+        if let unknown = keys.filter({ !known.contains($0) }).min() {
+            throw Self.failure("the setting `\(unknown.prefix(40))` is unknown. Check the spelling")
+        }
         do {
             self = try APIJSON.decode(SignOnSettings.self, from: Data(bytes))
         } catch DecodingError.keyNotFound(let key, _) {
-            throw Self.failure("the key `\(key.stringValue)` is missing")
+            throw Self.failure("the setting `\(key.stringValue)` is missing")
         } catch DecodingError.typeMismatch(_, let context) {
             throw Self.failure("\(context.codingPath.first.map { "`\($0.stringValue)`" } ?? "a value") has the wrong type")
+        } catch DecodingError.valueNotFound(_, let context) {
+            let setting = context.codingPath.first.map { "the setting `\($0.stringValue)`" } ?? "a setting"
+            throw Self.failure("\(setting) must not contain `null`")
         } catch {
-            throw Self.failure("a value is null, or is not valid JSON")
+            throw Self.failure("the file is not valid JSON")
         }
         if let fault { throw Self.failure(fault) }
     }

@@ -217,7 +217,7 @@ extension PeerNetwork: TransferPort {
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)
     }
 
-    private static let notThePeer = "The target server expected this migration from a different server."
+    private static let notThePeer = "The migration did not come from the expected source server."
 
     private func refuse(_ id: PeerConnectionID, _ stream: PeerTransferStream, _ cause: String) {
         // The place is free from now on, before the connection has closed.

@@ -24,14 +24,14 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .tooManyStrangers: "too many handshakes were unfinished, and this connection was the oldest"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
-        case .notAMember(let server): "server number \(server) is not a current member of the pool"
+        case .notAMember(let server): "the other side (server number \(server)) is not a current member of the pool"
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, let name):
             "server \(name) reports that `ovm pool recover` has locked this agent out of the pool"
         case .anotherGeneration(false, let name):
             """
-            server \(name) is locked out of the pool, because an operator has run `ovm pool recover`. \
+            the other side (server \(name)) is locked out of the pool, because an operator has run `ovm pool recover`. \
             The agent's log on \(name) explains how to rejoin the pool
             """
         case .replaced: "a newer connection took its place"

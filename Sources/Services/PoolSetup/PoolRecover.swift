@@ -117,14 +117,15 @@ extension PoolRecover {
         let others = recovery.lostServers.map(\.name.text).joined(separator: ", ")
         let time = QuantityText.time(APITime(milliseconds: recovery.lastChange.milliseconds))
         return """
-            If several servers still work, first find the one with the newest data, and recover only there:
+            If several servers still work, first find the one with the newest data:
               Run `ovm pool recover` on each server. Note its term and index, then press Enter to cancel.
-              Choose the server with the highest term. If the terms are equal, choose the highest index.
+              Recover only on the server with the highest term. If the terms are equal, choose the highest index.
               This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
 
-            If you continue, pool "\(poolName)" will start again on server \(recovery.server.name) alone, without \(others).
-              Changes that only the other servers had will be lost.
-              Their virtual machines (\(recovery.machinesElsewhere) in total) stay Unknown until you declare those servers dead.
+            If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.
+              Changes that only the other servers (\(others)) had will be lost.
+              The virtual machines on those servers (\(recovery.machinesElsewhere) in total) stay Unknown until you declare the \
+            servers dead.
               Never start the agents of those servers with their old data.
 
 
@@ -132,11 +133,15 @@ extension PoolRecover {
     }
 
     /// The question on a terminal. The answer is the pool's name.
-    package static let question = "If at least half of the voting servers are permanently lost, type the name of the pool: "
+    package static let question =
+        "Continue only if at least half of the voting servers are permanently lost. To continue, type the name of the pool: "
 
     /// The advice after the operator has not confirmed, or if there is no terminal to ask on.
     package var unconfirmed: String {
-        "Nothing was changed. If at least half of the voting servers are permanently lost, repeat the command with `--yes \(poolName)`."
+        """
+        Nothing was changed, because you did not confirm with the pool's name. \
+        If at least half of the voting servers are permanently lost, repeat the command with `--yes \(poolName)`.
+        """
     }
 
     /// The result, with the next steps.

@@ -73,7 +73,7 @@ struct PackageUseTests {
         } claim: { client, _ in
             let kept = try await client.deleteMachineWithDisks("web01").kept
 
-            #expect(kept == ["\"data\" (also used by db01)", "/dev/sdb (the pool does not manage it)"])
+            #expect(kept == ["Disk \"data\" is used by db01.", "The pool does not manage /dev/sdb."])
         }
     }
 

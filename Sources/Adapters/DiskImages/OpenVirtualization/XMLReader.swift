@@ -136,7 +136,7 @@ struct XMLReader {
         default:
             let code = name.hasPrefix("#x") ? UInt32(name.dropFirst(2), radix: 16) : name.hasPrefix("#") ? UInt32(name.dropFirst()) : nil
             guard let scalar = code.flatMap(Unicode.Scalar.init), scalar.value != 0 else {
-                throw mistake("has the unknown entity &\(name);")
+                throw mistake("has the unknown XML entity &\(name);")
             }
             return String(scalar)
         }

@@ -43,8 +43,9 @@ struct LogicalVolumes: Sendable {
 
     private static func refusal(_ errors: String, _ action: String) -> StorageStop {
         let reason = errors.split(separator: "\n").map { $0.drop { $0 == " " } }.filter { !$0.hasPrefix("WARNING") }.joined(separator: " ")
-        let message = "LVM refused to \(action)\(reason.isEmpty ? " and gave no reason" : ": \(reason)")."
-        return .other("\(message) Look at the volume group with `lvs` on the server, then try again.")
+        let clause = reason.hasSuffix(".") ? String(reason.dropLast()) : reason
+        let message = "LVM refused to \(action)\(clause.isEmpty ? " and gave no reason" : " (\(clause))")."
+        return .other("\(message) Check the volume group with `lvs` on the server, then try again.")
     }
 
     // MARK: Listing

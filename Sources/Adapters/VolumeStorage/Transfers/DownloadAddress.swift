@@ -36,7 +36,7 @@ enum DownloadAddress {
             throw .other(
                 """
                 Downloads from \(host) are not allowed, because that address is local to the server. \
-                Use another web server, or enter the path of a local file instead of the URL.
+                Use another web server, or upload the file from your computer.
                 """
             )
         }

@@ -27,7 +27,7 @@ package struct ConsoleLogFolder: Sendable {
         try Self.claiming.withLock { _ throws(ConsoleFailure) in
             guard let claim = claims.first(where: { $0.pool == pool && $0.machine == machine }) else {
                 guard Self.time(of: path) != nil else { throw .noLog(cause: "The virtual machine's server has no folder \(path).") }
-                throw .faulty(cause: "The virtual machine has no console log on its server. A log begins with the next start.")
+                throw .faulty(cause: "The virtual machine has no console log on its server. Logging begins when the machine next starts.")
             }
             let files = files(ofDomainNamed: claim.name)
             return try ConsoleLogFile.tail(of: files.max { (Self.time(of: $0) ?? 0) < (Self.time(of: $1) ?? 0) } ?? files[0])

@@ -21,7 +21,7 @@ package struct ReleasedStorage: Sendable {
             guard paths.compactMap(Self.resolved).contains(where: { StoragePath.isAt(target, orBelow: $0) }) else {
                 throw XenRefusal(
                     cause: "The disk \(path) is a link to a file that users are not allowed to attach.",
-                    cure: "Ask an administrator to attach that file directly.")
+                    cure: "Ask an administrator to attach the link's target instead.")
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(

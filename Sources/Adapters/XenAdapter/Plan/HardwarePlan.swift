@@ -101,7 +101,9 @@ package struct HardwarePlan: Hashable, Sendable {
     /// Returns the only screen of the domain. It comes from `vnc` and the related keys, or else from the first `vfb`, as in xm.
     private static func display(_ screens: DisplayPlan.Screens, _ keys: inout ConfigurationKeys) -> DisplayPlan {
         guard screens.isTopGiven else {
-            if screens.framebuffers.count > 1 { keys.warn("vfb", "Only the first screen in `vfb` is used. An hvm machine has one screen.") }
+            if screens.framebuffers.count > 1 {
+                keys.warn("vfb", "Only the first screen in `vfb` is used, because an hvm machine can have only one.")
+            }
             return screens.framebuffers.first ?? screens.top
         }
         if !screens.framebuffers.isEmpty {

@@ -22,7 +22,7 @@ extension XenHypervisor {
         do throws(DiskFailure) { try DiskCache.sync(path) } catch {
             guard error.isFinal else { throw XenFailure(what, reason: error.reason) }
             log.error(
-                "\(error.reason) These writes are lost. Repair the storage, then check the file system on this disk."
+                "\(error.reason) These writes are lost. Repair the storage, then check the guest's file system on this virtual disk."
             )
         }
     }

@@ -96,7 +96,8 @@ extension XenHypervisor {
                 what,
                 reason: """
                     The memory image \(file.path) \(cause), run \
-                    `ovm vm stop \(image.machineName) --force`, then start the machine. The guest will then lose its unsaved data.
+                    `ovm vm stop \(image.machineName) --force`, then start the machine. \
+                    The guest will lose all data that it had not written to disk.
                     """)
         }
         defer { close(descriptor) }
@@ -138,7 +139,7 @@ extension XenHypervisor {
             let any = DomainImage(root: root, pool: specification.ownership.pool, stem: stem, epoch: .none)
             for file in ImageFile.all(in: any.folder(own: imageFolder), stem: stem) where specification.outdates(file.epoch) {
                 do throws(FileFailure) { try file.image.remove() } catch {
-                    log.warning("The outdated memory image \(file.image.path) could not be deleted. \(error.reason)")
+                    log.warning("An outdated memory image was left behind. \(error.reason)")
                 }
             }
         }

@@ -42,7 +42,10 @@ extension XenHypervisor {
     /// - Returns: the domain's UUID.
     @discardableResult
     func requireOwnership(of domain: UInt32, _ what: String, _ context: XenContext) throws(XenFailure) -> UniqueIdentifier {
-        guard domain != 0 else { throw XenFailure(what, reason: "The request was for Domain-0 by mistake. Report this as a bug in ovm.") }
+        guard domain != 0 else {
+            throw XenFailure(
+                what, reason: "ovm chose Domain-0 instead of the machine's domain. Domain-0 was not touched. Report this as a bug in ovm.")
+        }
         var info = libxl_dominfo()
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         let uuid = Self.uuid(of: info)

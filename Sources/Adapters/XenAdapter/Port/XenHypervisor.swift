@@ -169,7 +169,7 @@ package final class XenHypervisor: HypervisorPort {
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut, .cancelled:
-                return .failed(cause: "The agent stopped waiting for Xen to \(what). Xen may still complete the operation.")
+                return .failed(cause: "The agent stopped waiting for Xen to \(what). Xen may continue in the background.")
             }
         }
     }
@@ -213,7 +213,10 @@ extension CallEnd {
 
 extension DomainOperation {
     /// For the agent's log, where nothing else identifies the virtual machine.
-    var wordsWithDomain: String { words + (domain.map { " (domain \($0))" } ?? "") }
+    var wordsWithDomain: String {
+        if case .sendDomain(let number, _) = self { return "send the virtual machine (domain \(number)) to the target server" }
+        return words + (domain.map { " (domain \($0))" } ?? "")
+    }
 
     /// The operation as the words after "could not".
     var words: String {

@@ -54,7 +54,7 @@ package struct InterfaceRate: Hashable, Sendable {
         guard halves.count == 2 else { return .rate(InterfaceRate(bytesPerSecond: bytes), note: note) }
         guard let (interval, hasUnit) = microseconds(halves[1]) else { return .malformed }
         if !hasUnit {
-            note = "In \(DisplayText.quoted(text)), the interval after the @ has no unit. It counts as seconds. Add s, ms or us."
+            note = "In \(DisplayText.quoted(text)), the interval after the @ is read as seconds. Add a unit: `s`, `ms` or `us`."
         }
         return .rate(InterfaceRate(bytesPerSecond: bytes, intervalMicroseconds: interval), note: note)
     }

@@ -45,7 +45,7 @@ extension DomainInterpreter {
         switch entry.value.content {
         case .list(let elements): return elements
         case .text(let text) where text.isEmpty:
-            warnings.add("The key `\(key)` should be a list. The empty string is read as an empty list.", at: entry.value.position)
+            warnings.add("The value of `\(key)` is an empty string, not a list. Write \(key) = [].", at: entry.value.position)
             return []
         case .text, .dictionary:
             warnings.add("The key `\(key)` should be a list. Its value is read as a list with one element.", at: entry.value.position)

@@ -51,7 +51,7 @@ extension DomainInterpreter {
         if let builder, built == nil {
             throw refusal(
                 at: builder.position, cause: "The builder \(DisplayText.quoted(builder.value)) is unknown.",
-                cure: "Replace `builder` with type = \"pv\", \"pvh\" or \"hvm\".")
+                cure: "Delete the key `builder`, and set the key `type` to \"pv\", \"pvh\" or \"hvm\".")
         }
         guard let type = try text("type") else { return built ?? .paravirtualized }
         guard let domainType = DomainType(rawValue: type.value) else {

@@ -59,9 +59,9 @@ struct EffectiveAssignments {
             guard elements.count <= ConfigurationLimits.listElements, text.utf8.count <= ConfigurationLimits.stringBytes else {
                 let cause =
                     elements.isEmpty
-                    ? "With this line, the string `\(part.key)` is longer than \(ConfigurationLimits.stringBytes) bytes."
-                    : "With this line, the list `\(part.key)` has more than \(ConfigurationLimits.listElements) elements."
-                throw DomainConfigurationError(file: file, at: part.position, cause: cause, cure: "Shorten it.")
+                    ? "This line makes the value of `\(part.key)` longer than \(ConfigurationLimits.stringBytes) bytes."
+                    : "This line makes the value of `\(part.key)` longer than \(ConfigurationLimits.listElements) elements."
+                throw DomainConfigurationError(file: file, at: part.position, cause: cause, cure: "Shorten the value.")
             }
         }
         if case .list = first.content { return ConfigurationValue(.list(elements), at: first.position) }

@@ -128,8 +128,9 @@ struct OracleRepositoryReader {
             report(
                 configuration,
                 """
-                \(machine) uses \(DisplayText.printable(target)), but the repository at \(DisplayText.printable(location)) has no such \
-                file. If the file is in another repository, adopt that one too. Otherwise, restore the file.
+                \(machine) uses \(DisplayText.printable(target)), but the repository at \(DisplayText.printable(location)) has no file \
+                \(DisplayText.printable(path)). If the file is in another repository, adopt that repository too. Otherwise, restore the \
+                file.
                 """)
             return nil
         }
@@ -153,8 +154,8 @@ struct OracleRepositoryReader {
             report(
                 path,
                 """
-                \(path) has the format \(disk.format.rawValue), so the pool cannot resize or clone it. \(machine) can still use the \
-                file. To get a raw copy, run `ovm disk import`. Then attach the copy instead of the file.
+                \(path) has the format \(disk.format.rawValue), but the pool can resize or clone only raw disks. \(machine) can still \
+                use the file. To get a raw copy, run `ovm disk import`. Then attach the copy instead of the file.
                 """)
             return nil
         }

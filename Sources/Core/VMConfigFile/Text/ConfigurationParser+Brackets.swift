@@ -32,7 +32,7 @@ extension ConfigurationParser {
                 hasComma = true
             } else if !scanner.isAt(end) {
                 try refuseUnclosed(openedAt: opening)
-                throw refuseAfterValue(cure: "The list from line \(opening.line) needs a comma or its closing \"\(end)\" in this place.")
+                throw refuseAfterValue(cure: "A comma or a closing \"\(end)\" is missing before it.")
             }
         }
     }
@@ -51,7 +51,7 @@ extension ConfigurationParser {
             scanner.skipBlanks(acrossLines: true)
             if !scanner.skip(",") && !scanner.isAt("}") {
                 try refuseUnclosed(openedAt: position)
-                throw refuseAfterValue(cure: "The dictionary from line \(position.line) needs a comma or its closing \"}\" in this place.")
+                throw refuseAfterValue(cure: "A comma or a closing \"}\" is missing before it.")
             }
         }
     }

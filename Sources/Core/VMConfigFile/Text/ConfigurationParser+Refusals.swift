@@ -84,7 +84,7 @@ extension ConfigurationParser {
         if ["if", "for", "and", "or", "in", "is", "not"].contains(word) {
             return refuse(code: "the Python keyword `\(shown)`", at: scanner.position)
         }
-        return refusal(at: scanner.position, cause: "The word \"\(shown)\" is not allowed after a value.", cure: cure)
+        return refusal(at: scanner.position, cause: "The word \"\(shown)\" is unexpected here.", cure: cure)
     }
 
     private static let operators = Set("+-*/%.([<>&|^@?!~".utf8)

@@ -45,7 +45,7 @@ extension AsyncParsableCommand {
                 let line = path.joined(separator: " ")
                 let names = subcommands.map { $0._commandName }
                 let meant = FamiliarWord.meaning(of: word, among: names) ?? NearestName.find(word, among: names)
-                let hint = meant.map { "Did you mean \($0)? " } ?? ""
+                let hint = meant.map { "Did you mean `\(line) \($0)`? " } ?? ""
                 return "There is no command `\(line) \(word)`. \(hint)`\(line) --help` lists the commands."
             }
             command = next

@@ -39,7 +39,7 @@ struct Attempts {
         do {
             problem = try APIJSON.decode(ProblemDocument.self, from: response.body)
         } catch {
-            let cause = "\(address) answered with HTTP status \(response.status) and gave no reason."
+            let cause = "\(address) answered in a format that ovm cannot read (HTTP status \(response.status))."
             throw response.status < 500 || isReading ? .badAnswer(cause: cause) : .outcomeUnknown(cause: cause)
         }
         switch problem.kind {

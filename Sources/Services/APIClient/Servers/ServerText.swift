@@ -27,7 +27,7 @@ package enum ServerText {
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
         list.add("to do", server.obstacle)
         if let time = server.facts?.slowWriteMilliseconds {
-            list.add("to do", "A disk write takes \(time) ms, which delays a failover. Move the agent's data directory to a faster disk.")
+            list.add("to do", "Move the agent's data directory to a faster disk. A disk write takes \(time) ms, which delays a failover.")
         }
         list.add("roles", server.roles.joined(separator: ", "))
         list.add("addresses", "peers \(server.peerAddress), query \(server.queryAddress)")
@@ -43,7 +43,7 @@ package enum ServerText {
         for machine in server.machines ?? [] {
             list.add("", "\(machine.name) (\(machine.status))" + (machine.obstacle.map { " cannot move to another server. \($0)" } ?? ""))
         }
-        list.add("unmanaged domains", (server.strays ?? []).map { "\($0.machine), domain \($0.domain): not started by the pool" })
+        list.add("unmanaged domains", (server.strays ?? []).map { "\($0.machine) (domain \($0.domain)): not started by the pool" })
         list.add("free", text(of: server.free))
         if let missing = server.overcommittedMiB {
             let excess = QuantityText.memory(mebibytes: missing)
@@ -59,8 +59,8 @@ package enum ServerText {
     package static func warning(ofServersLeft count: Int) -> String? {
         guard count < 3 else { return nil }
         return """
-            The pool now has only \(count == 1 ? "1 server" : "\(count) servers"). With fewer than 3 servers, the pool accepts no \
-            changes while a server is down. To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
+            The pool now has only \(count == 1 ? "1 server" : "\(count) servers"). With fewer than 3 servers, the pool will accept no \
+            changes if a server goes down. To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
             """
     }
 

@@ -20,7 +20,7 @@ package enum AdoptionText {
         guard !adoption.objects.isEmpty else {
             return TextBlocks([
                 """
-                Repository "\(repository)" does not look like an Oracle VM repository. Nothing to adopt was found in these folders: \
+                Repository "\(repository)" does not look like an Oracle VM repository. There is nothing to adopt in these folders: \
                 running_pool, seed_pool, iso_pool, publish_pool, sharedDisk. Check the path with `ovm storage show \(repository)`.\n
                 """
             ])

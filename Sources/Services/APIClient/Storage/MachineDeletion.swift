@@ -3,7 +3,7 @@ package import APIDocuments
 extension PoolClient {
     /// Deletes a virtual machine together with its disks.
     ///
-    /// - Returns: the task that deletes the disks, and a text about each disk that stays.
+    /// - Returns: the task that deletes the disks, and a sentence about each disk that stays.
     package func deleteMachineWithDisks(_ name: String) async throws(ClientError) -> (done: DoneDocument, kept: [String]) {
         let paths = try await machine(name).requirements.diskPaths
         let volumes = try await volumes(machine: name).volumes
@@ -11,23 +11,25 @@ extension PoolClient {
         var kept: [String] = []
         for volume in volumes where volume.kind != "iso" {
             guard let present = try await visibleVolume(volume.name), present.status != "deleting" else { continue }
-            kept.append("\"\(volume.name)\" (\(Self.reason(for: present)))")
+            kept.append(Self.reason(for: present))
         }
         let known = Set(volumes.map(\.path))
-        kept += paths.filter { !known.contains($0) }.map { "\($0) (the pool does not manage it)" }
+        kept += paths.filter { !known.contains($0) }.map { "The pool does not manage \($0)." }
         return (done, kept)
     }
 
     private static func reason(for volume: VolumeDocument) -> String {
-        if !volume.machines.isEmpty { return "also used by \(volume.machines.joined(separator: ", "))" }
-        if let template = volume.template { return "template \"\(template)\" uses it" }
-        return "it is still in use, or you have no permission to delete it" + (volume.owner.map { "; its owner is \($0)" } ?? "")
+        let disk = "Disk \"\(volume.name)\""
+        if !volume.machines.isEmpty { return "\(disk) is used by \(volume.machines.joined(separator: ", "))." }
+        if let template = volume.template { return "\(disk) is used by template \"\(template)\"." }
+        let owner = volume.owner.map { " (owner: \($0))" } ?? ""
+        return "Either disk \"\(volume.name)\"\(owner) is still in use, or you have no permission to delete it."
     }
 
     /// The message after a virtual machine was deleted with its disks, which names the disks that stay.
     package static func sentence(ofDeleted name: String, kept disks: [String]) -> String {
         guard !disks.isEmpty else { return "\(name) is deleted with its disks." }
-        return "\(name) is deleted, but \(disks.count == 1 ? "1 disk was" : "\(disks.count) disks were") kept: "
-            + "\(disks.joined(separator: ", "))."
+        return "\(name) is deleted, but \(disks.count == 1 ? "1 disk was" : "\(disks.count) disks were") kept. "
+            + disks.joined(separator: " ")
     }
 }

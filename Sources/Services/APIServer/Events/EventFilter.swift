@@ -31,8 +31,8 @@ struct EventFilter: Sendable {
 
     /// - Throws: a refusal of the first invalid value.
     init(_ request: APIRequest) throws(APIRefusal) {
-        object = try Self.kindAndName("object", Self.objectKinds, by: "object", like: "vm/web01", in: request)
-        principal = try Self.kindAndName("principal", Self.principalKinds, by: "who caused an event", like: "operator/admin", in: request)
+        object = try Self.kindAndName("object", Self.objectKinds, by: "which object you mean", like: "vm/web01", in: request)
+        principal = try Self.kindAndName("principal", Self.principalKinds, by: "who caused the events", like: "operator/admin", in: request)
         kinds = try Self.kinds(in: request)
         from = try Self.time("from", in: request)
         to = try Self.time("to", in: request)
@@ -92,11 +92,10 @@ struct EventFilter: Sendable {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
         guard read.kind != nil || read.name != nil, read.kind.map(kinds.contains) ?? true else {
-            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "has neither a kind nor a name"
+            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "does not say \(subject)"
             throw APIRefusal(
                 .badRequest, cause: "The event filter \(APIRefusal.shown(text)) \(fault).",
-                cure: "To filter by \(subject), use NAME or KIND/NAME, such as \(example). "
-                    + "KIND is one of: \(kinds.joined(separator: ", ")).")
+                cure: "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")
         }
         return read
     }

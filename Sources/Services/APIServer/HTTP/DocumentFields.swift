@@ -17,8 +17,8 @@ struct DocumentFields: Hashable, Sendable {
         } catch {
             // Our own documents can always be encoded.
             throw APIRefusal(
-                .internalError, cause: "The server cannot read the fields of an object because of an internal error.",
-                cure: "Report this error, and attach the agent's log.")
+                .internalError, cause: "The server cannot handle the request because of an internal error.",
+                cure: "Report this as a bug in ovm, and attach the agent's log.")
         }
     }
 

@@ -130,7 +130,9 @@ extension PoolAPI {
                 cure: "Omit If-Match.")
         }
         guard let tags = EntityTags(text) else {
-            throw .badField("If-Match", text, expected: "* or the ETag of an earlier answer, with its quotes")
+            throw APIRefusal(
+                .badRequest, cause: "The If-Match header is not valid.",
+                cure: "Use * or the ETag of an earlier answer, including its double quotes.")
         }
         guard case .these(let known) = tags else { return nil }
         let versions = known.compactMap { EntityTags.version(in: $0) }
@@ -148,7 +150,9 @@ extension PoolAPI {
     static func unchanged(_ reply: APIReply, for request: APIRequest) throws(APIRefusal) -> APIReply? {
         guard ["GET", "HEAD"].contains(request.method), let text = request.headers["if-none-match"] else { return nil }
         guard let tags = EntityTags(text) else {
-            throw .badField("If-None-Match", text, expected: "* or the ETag of an earlier answer, with its quotes")
+            throw APIRefusal(
+                .badRequest, cause: "The If-None-Match header is not valid.",
+                cure: "Use * or the ETag of an earlier answer, including its double quotes.")
         }
         guard reply.status == 200, let field = reply.headers.first(where: { $0.name == APIHeader.entityTag }) else { return nil }
         guard tags.match(String(field.value.dropFirst().dropLast())) else { return nil }

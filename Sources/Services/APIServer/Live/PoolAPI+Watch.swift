@@ -44,8 +44,7 @@ extension PoolAPI {
     static func unwatchable(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
             .gone, cause: "This server cannot list all changes since index \(index).",
-            cure:
-                "Read the current state again, for example with GET /v1/vms. Then watch again, with the index of that response as `since`. If you read several lists, use the lowest index."
-        )
+            cure: "Read the current state again, for example with GET /v1/vms. Then watch again, with the index of that response as "
+                + "`since`. If you have several responses, use the lowest index.")
     }
 }

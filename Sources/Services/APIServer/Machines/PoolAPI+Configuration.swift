@@ -40,7 +40,7 @@ extension PoolAPI {
     }
 
     private static func check(_ wanted: ChangeMachineRequest) throws(APIRefusal) {
-        if let count = wanted.maximumMemoryMiB { _ = try memory(count, "maximum memory in MiB") }
+        if let count = wanted.maximumMemoryMiB { _ = try memory(count, "maximum memory") }
         if let count = wanted.maximumVirtualCPUs {
             try check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }

@@ -6,7 +6,7 @@ import PoolStateMachine
 
 extension PoolAPI {
     func explainMachine(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let memory = try Self.number(request, "memoryMiB").map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
+        let memory = try Self.number(request, "memoryMiB").map { (count) throws(APIRefusal) in try Self.memory(count, "memory") }
         let virtualCPUs = try Self.number(request, "virtualCPUs")
         if let virtualCPUs { try Self.check(virtualCPUs, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs") }
         let without = request.query["without"].map { $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) } ?? []
@@ -25,7 +25,7 @@ extension PoolAPI {
     func explainConfiguration(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let wanted = try RequestDocumentReading.read(ExplainRequest.self, from: try await request.body())
         let read = try MachineReading(wanted.configuration, named: wanted.name)
-        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
+        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memory") }
         if let count = wanted.virtualCPUs {
             try Self.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }

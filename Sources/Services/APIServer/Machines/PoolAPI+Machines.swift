@@ -65,7 +65,7 @@ extension PoolAPI {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(ChangeMachineRequest.self, from: body)
         let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
-        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memory in MiB") }
+        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try Self.memory(count, "memory") }
         if let count = wanted.virtualCPUs {
             try Self.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }
@@ -112,7 +112,7 @@ extension PoolAPI {
 
     /// Checks a number of MiB. The type `Mebibytes` would end the process for a negative number.
     static func memory(_ count: Int, _ what: String) throws(APIRefusal) -> Mebibytes {
-        try check(count, what, 1...PoolLimits.memoryMebibytes)
+        try check(count, what, 1...PoolLimits.memoryMebibytes, unit: "MiB")
         return Mebibytes(count)
     }
 
@@ -121,7 +121,7 @@ extension PoolAPI {
         let limits = range.upperBound == .max ? "at least \(range.lowerBound)" : "from \(range.lowerBound) to \(range.upperBound)"
         let suffix = unit.map { " \($0)" } ?? ""
         throw APIRefusal(
-            .badRequest, cause: "The \(what) must be \(limits)\(suffix), but the request has \(value).",
+            .badRequest, cause: "The \(what) must be \(limits)\(suffix), but the request has \(value)\(suffix).",
             cure: "Choose a \(range.lowerBound > value ? "higher" : "lower") value.")
     }
 

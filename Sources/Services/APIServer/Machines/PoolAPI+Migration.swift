@@ -9,7 +9,7 @@ extension PoolAPI {
     func migrateMachine(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let wanted = body.isEmpty ? MigrateMachineRequest() : try RequestDocumentReading.read(MigrateMachineRequest.self, from: body)
-        if let bandwidth = wanted.bandwidthMiB { try Self.check(bandwidth, "bandwidth in MiB per second", 1...MigrationWish.mostBandwidth) }
+        if let bandwidth = wanted.bandwidthMiB { try Self.check(bandwidth, "bandwidth", 1...MigrationWish.mostBandwidth, unit: "MiB/s") }
         let target = try wanted.server.map { (name) throws(APIRefusal) in try Self.server(named: name) }
         return try await beginTask(.migrate(MigrationWish(to: target, bandwidth: wanted.bandwidthMiB)), request, body: body)
     }

@@ -159,8 +159,8 @@ enum OpenAPIProblems {
         PoolRefusal(
             .noServerFits,
             """
-            \(failure) virtual machine web01. Server beta cannot use \(path), because that path is outside the server's storage. \
-            Choose a path inside that storage. `ovm server show beta` lists the storage.
+            \(failure) virtual machine web01. Server beta cannot use \(path), because that path is outside the server's storage folders. \
+            Choose a path inside a storage folder. `ovm server show beta` lists these folders.
             """)
     }
 
@@ -174,7 +174,7 @@ enum OpenAPIProblems {
             PoolRefusal(
                 .noServerFits,
                 """
-                No server can take virtual machine web01. \(sentences) Stop other virtual machines on server alpha, or give web01 less \
+                No server can take virtual machine web01. \(sentences) Stop other virtual machines on server beta, or give web01 less \
                 memory: `ovm vm set web01 --memory SIZE`.
                 """))
         refusal.problem.servers = reasons.map { ServerExplanationDocument(server: $0, refusal: $1) }

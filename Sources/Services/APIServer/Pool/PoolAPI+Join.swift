@@ -67,7 +67,8 @@ extension PoolAPI {
                 .badRequest,
                 cause: "The joining server's host name \(APIRefusal.shown(name)) is neither an IP address nor a valid DNS name "
                     + "(letters, digits, hyphens and dots).",
-                cure: "Run `ovm pool join` again, and give the joining server's own address with `--query HOST:PORT`.")
+                cure: "Run `ovm pool join` again with `--query HOST:PORT`. "
+                    + "This option sets the address at which clients reach the joining server.")
         }
         return APIRefusal(
             .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(error.message)",

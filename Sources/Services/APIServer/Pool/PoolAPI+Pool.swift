@@ -34,7 +34,9 @@ extension PoolAPI {
             throw APIRefusal(.badRequest, cause: "The limit of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
         }
         if let seconds = wanted.voterReplacementSeconds {
-            try Self.check(Int(seconds), "delay for replacing a voting server", PoolLimits.voterReplacementSeconds, unit: "seconds")
+            try Self.check(
+                Int(seconds), "The pool can wait", PoolLimits.voterReplacementSeconds,
+                "seconds (30 days) before it replaces an unreachable voting server")
         }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,

@@ -36,7 +36,7 @@ extension PoolAPI {
         guard case .token(let id) = written.result else {
             throw APIRefusal(
                 .internalError, cause: "The pool did not return the new join token because of an internal error.",
-                cure: "Check the tokens with GET /v1/tokens, then try again.")
+                cure: "Report this as a bug in ovm.")
         }
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in
             try TokenCreatedDocument(id, secret: secret, digest: token.secret, state)

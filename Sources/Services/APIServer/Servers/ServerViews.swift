@@ -44,7 +44,10 @@ extension PoolView {
         switch ServerStatusWord(server) {
         case .blocked: server.obstacle
         case .dead where server.mustJoinAgain:
-            "Run `ovm server remove \(server.name)`. Then the server can join again with an empty data directory."
+            """
+            Server \(server.name) is locked out of the pool. Run `ovm server remove \(server.name)`. \
+            Then the server can join again with an empty data directory.
+            """
         case .dead:
             "To bring the server back into the pool, reboot it. If the server is gone for good, run `ovm server remove \(server.name)`."
         case .unreachable, .stopped: directory[server.id].cureOfSilence

@@ -55,13 +55,14 @@ struct AdoptionPlan: Sendable {
             leaveOut(file.path, "\(file.path) cannot be adopted. \(Self.explanation(of: file.fault))")
         }
         if survey.isCut {
-            leaveOut("/", "The repository has too many files, so some were skipped. Move files to another repository, then try again.")
+            let advice = "Move some files to another repository, then try again."
+            leaveOut("/", "The repository has too many files, so ovm did not examine all of them. \(advice)")
         }
     }
 
     private static func explanation(of fault: UnusableFile.Fault) -> String {
         switch fault {
-        case .link: "It is a link. Adopt the repository that the link points into."
+        case .link: "It is a link. Adopt the repository that contains the link's target."
         case .special: "It is not a regular file."
         case .badName: "Its name is too long or has control characters. Rename it, then try again."
         case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."

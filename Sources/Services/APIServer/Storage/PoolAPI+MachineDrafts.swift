@@ -83,7 +83,7 @@ private struct DraftValues: Sendable {
         }
         let name = try MachineReading.name(given)
         self.name = name
-        memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try PoolAPI.memory(count, "memory in MiB") }
+        memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try PoolAPI.memory(count, "memory") }
         if let count = wanted.virtualCPUs {
             try PoolAPI.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
         }

@@ -110,7 +110,7 @@ extension PoolAPI {
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
         uploadNotReady(
-            "No server can receive the upload (task \(task)) now. \(cause)", cure: "To continue the upload, repeat this request later.")
+            "No server can receive the upload (task \(task)) now. \(cause)", cure: "Repeat this request when a server is available.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {

@@ -77,7 +77,7 @@ extension PoolAPI {
     }
 
     static func volumeSize(_ count: Int) throws(APIRefusal) -> Mebibytes {
-        try check(count, "size in MiB", 1...PoolLimits.volumeMebibytes)
+        try check(count, "size", 1...PoolLimits.volumeMebibytes, unit: "MiB")
         return Mebibytes(count)
     }
 

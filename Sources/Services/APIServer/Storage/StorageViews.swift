@@ -117,7 +117,9 @@ extension PoolView {
     func template(atPath text: String) throws(APIRefusal) -> Template {
         guard let template = TemplateName(text).flatMap({ template(named: $0) }) else {
             // The hint is the same whether or not a hidden template has this name.
-            let hint = "A template of another account may be hidden from you until a manager approves it: `ovm template approve NAME`."
+            let hint = """
+                If the template belongs to another account, ask someone with the role `manager` to approve it: `ovm template approve NAME`.
+                """
             throw .notFound("template", text, among: templates.map(\.name.text), remedy: isComplete ? nil : hint, list: "GET /v1/templates")
         }
         return template

@@ -13,7 +13,7 @@ package enum DemoStop {
     /// - Returns: the number of stopped processes.
     package static func run(folder: String) async throws -> Int {
         guard FileManager.default.fileExists(atPath: "\(folder)/\(DemoPool.markerName)") else {
-            throw DemoError("No demo was started in \(folder). Use the same --dir that you started the demo with.")
+            throw DemoError("There is no demo in \(folder). Use the same --dir that you started the demo with.")
         }
         let found = agents(in: folder)
         for (agent, _) in found { agent.send(SIGTERM) }

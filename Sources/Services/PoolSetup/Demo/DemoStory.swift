@@ -21,7 +21,7 @@ extension DemoPool {
             let killed = try await killMaster()
             try await bringBack(killed)
         } else {
-            say("No failover is shown, because a pool needs at least 3 servers to survive the loss of its master.")
+            say("The demo skips the failover, because a pool needs at least 3 servers to survive the loss of its master.")
         }
         try await showPool()
     }

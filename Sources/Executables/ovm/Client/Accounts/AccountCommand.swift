@@ -156,8 +156,8 @@ struct AccountCommand: AsyncParsableCommand {
                 guard target.poolFile == nil else {
                     throw ValidationError(
                         """
-                        --pool-file cannot be used when you replace your own token. Omit the option. The command then saves the new token \
-                        in \(store.path).
+                        --pool-file cannot be used when you replace your own token. The new token will be saved in \(store.path). \
+                        Omit --pool-file.
                         """)
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)
@@ -207,7 +207,7 @@ struct TokenTarget: ParsableArguments {
         let account = try await use(token)
         try console.show(AccountTokenDocument(account: account, token: token)) { token.text + "\n" }
         if Console.isErrorTerminal, console.answers.isForPeople {
-            Console.note("This is the token of account \(account.name) (\(account.role)). Save it now. It is not shown again.\n")
+            Console.note("This is the token of account \"\(account.name)\" (role: \(account.role)). Save it now. It is not shown again.\n")
         }
     }
 }

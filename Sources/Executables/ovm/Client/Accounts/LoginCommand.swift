@@ -100,16 +100,16 @@ struct LoginCommand: AsyncParsableCommand {
         } else {
             Console.note(
                 """
-                Before you log in, check that \(address) is the right server.
-                Get its key from your administrator, or from `ovm server show NAME` on that server. Compare that key with this one:
+                Before you log in, check that \(address) is the right server. Its key has this fingerprint:
                   \(key)
+                Ask your administrator for the correct fingerprint (the line `key` in `ovm server show NAME`).
 
                 """)
-            guard Console.answer(to: "If both keys are the same, type yes: ") == "yes" else {
+            guard Console.answer(to: "If the fingerprints match, type yes: ") == "yes" else {
                 Console.complain(
                     """
                     The login was cancelled, because you did not confirm the server's key. No password was sent. \
-                    Get the key from your administrator, then repeat the command with --server-key KEY.
+                    Get the key's fingerprint from your administrator, then repeat the command with --server-key FINGERPRINT.
                     """)
                 throw ExitCode(1)
             }
@@ -154,7 +154,7 @@ struct LogoutCommand: AsyncParsableCommand {
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
             if rest.hasCredential {
-                Console.note("Your next commands will use the token or certificate that is still in the pool file \(store.path).\n")
+                Console.note("The pool file \(store.path) still has a separate token or certificate. Your next commands will use it.\n")
             }
         }
     }

@@ -71,7 +71,9 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
         let hasChanges =
             isSized || preferred != nil || addRule != nil || removeRule != nil || !start.isEmpty || !configured.isEmpty
         if owner != nil || group != nil {
-            guard !hasChanges else { throw ValidationError("--owner and --group cannot be combined with other changes. Use two commands.") }
+            guard !hasChanges else {
+                throw ValidationError("A command that sets --owner or --group cannot make other changes. Make those in a second command.")
+            }
             return
         }
         guard hasChanges else {

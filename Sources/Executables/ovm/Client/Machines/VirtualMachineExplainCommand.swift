@@ -45,8 +45,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     func validate() throws {
         guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or specify a vm.cfg with -f.") }
         guard file != nil || preferred == nil && tag.isEmpty else {
-            throw ValidationError(
-                "--preferred and --tag do not work for an existing virtual machine. Omit them, or specify a vm.cfg with -f.")
+            throw ValidationError("--preferred and --tag work only with -f. To explain an existing virtual machine, omit them.")
         }
     }
 

@@ -51,7 +51,7 @@ enum HistoryPointArgument: ExpressibleByArgument, Sendable {
         case .index(let index): return index
         case .time(let time):
             guard let event = try await client.events(last: 1, filter: EventFilterText(to: time)).events.last else {
-                throw .badRequest(cause: "No event before that time was found. Choose a later time. To list events, run `ovm event ls`.")
+                throw .badRequest(cause: "There is no event before that time. Choose a later time. To list events, run `ovm event ls`.")
             }
             return event.index
         }

@@ -50,7 +50,8 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             let failed = wait.noWait ? 0 : try await failures(of: adoption.objects.compactMap(\.task), client)
             try console.show(adoption) { AdoptionText.text(of: adoption, in: name, isTrial: dryRun) }
             guard failed == 0 else {
-                Console.complain("Some adopted files cannot be used yet, because \(failed) of the tasks failed. `ovm task ls` shows why.")
+                Console.complain(
+                    "Some adopted files cannot be used yet, because \(failed) of the adoption tasks failed. `ovm task ls` shows why.")
                 throw ExitCode(1)
             }
         }
