@@ -35,7 +35,7 @@ struct VolumeDiskTests {
     func refusesIncompleteVolumes() throws {
         let cures: [(VolumeDefect, String)] = [
             (.unfinished(TaskID(12)), "`ovm task watch 12`."), (.deleting(TaskID(12)), "`ovm disk show data`."),
-            (.failed, "`ovm disk show data`."),
+            (.failed, "`ovm disk show data` shows the error."),
         ]
         for (defect, cure) in cures {
             let disk = try Self.disk("/OVS/a.img", on: [ServerID(1)], defect)

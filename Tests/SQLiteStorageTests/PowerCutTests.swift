@@ -15,8 +15,9 @@ struct PowerCutTests {
         return limits
     }
 
-    /// Fixed seeds make a failure repeatable. One random seed tries something new.
-    private static let seeds: [UInt64] = [1, 2, UInt64.random(in: 0 ... .max)]
+    /// Fixed seeds make a failure repeatable. One random seed tries something new. With the third seed, a process dies just before the
+    /// last write of its first transaction.
+    private static let seeds: [UInt64] = [1, 2, 736_476_763_426_414_520, UInt64.random(in: 0 ... .max)]
 
     @Test(
         "every acknowledged write survives a power failure, without gaps, and every snapshot has its index (hazards B5, B13)",

@@ -70,7 +70,7 @@ struct DeviceTests {
         #expect(cause(bridge).contains("xenbr99 does not exist"))
         #expect(cause(drive).contains("no drive hdd"))
         #expect(scene.perform(.pause(domain: domain)) == .done)
-        #expect(cause(Self.disk("xvdb", "/OVS/data.img")).contains("does not run"))
+        #expect(cause(Self.disk("xvdb", "/OVS/data.img")).contains("is not running"))
         #expect(scene.model.devices(of: domain).keys.sorted() == ["00:16:3e:00:00:01", "hdc", "xvda"])
     }
 }

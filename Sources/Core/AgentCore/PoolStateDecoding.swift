@@ -34,7 +34,10 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
     /// The error with the advice for a snapshot in this server's own database.
     var ofStoredSnapshot: PoolStateDecodingError {
         guard isDamaged else { return self }
-        let advice = "If the pool has other servers, remove this server from the pool, then join it again with a new data directory."
+        let advice = """
+            The damaged copy is on this server. If the pool has other servers, remove this server, then join it again with a new data \
+            directory.
+            """
         return PoolStateDecodingError(message: "\(message) \(advice)")
     }
 }

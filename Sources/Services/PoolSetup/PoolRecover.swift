@@ -126,6 +126,7 @@ extension PoolRecover {
               Changes that only the other servers (\(others)) had will be lost.
               The virtual machines on those servers (\(recovery.machinesElsewhere) in total) stay Unknown until you declare the \
             servers dead.
+              Switch those servers off first. Otherwise a virtual machine could run twice and corrupt its disks.
               Never start the agents of those servers with their old data.
 
 
