@@ -101,7 +101,7 @@ struct JoinRefusalTests {
 
         let outcome = try served.join(token, "bravo")
 
-        #expect(outcome.status != 0 && outcome.saysCauseAndCure, "\(outcome.errors)")
+        #expect(outcome.status != 0 && !outcome.errors.contains("systemctl start"), "\(outcome.errors)")
         #expect(
             outcome.errors.contains("did not present the certificate") && outcome.errors.contains("pool token create"), "\(outcome.errors)"
         )

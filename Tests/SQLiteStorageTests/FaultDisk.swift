@@ -35,6 +35,8 @@ final class FaultDisk: Sendable {
         var syncs = 0
         var isStopped = false
         var failedAtStep: Int?
+        /// The file whose last pending change was interrupted by the stop. The real file does not have that change.
+        var interrupted: String?
         var files: [String: File] = [:]
     }
 
@@ -63,6 +65,8 @@ final class FaultDisk: Sendable {
         state.withLock {
             // After a stop of the machine, no process could have made this mark.
             if $0.isStopped { unlink(folder + "/pool.sqlite.refused") }
+            // A process that dies before a write has not made it. Otherwise data that no read has seen could appear after a power failure.
+            if let path = $0.interrupted.take() { _ = $0.files[path]?.pending.popLast() }
             $0.plan = Plan()
             $0.isStopped = false
             $0.steps = 0
@@ -87,7 +91,7 @@ final class FaultDisk: Sendable {
             if let full = $0.plan.isFullFromStep, $0.steps >= full, case .write = change { return SQLITE_FULL }
             // The operation during a power failure may be stored partly.
             $0.files[path]?.pending.append(change)
-            if $0.steps == $0.plan.stopsAtStep { $0.isStopped = true }
+            if $0.steps == $0.plan.stopsAtStep { ($0.isStopped, $0.interrupted) = (true, path) }
             return $0.isStopped ? SQLiteCode.writeFailed : SQLITE_OK
         }
     }
