@@ -171,7 +171,7 @@ struct FilterTests {
         }
 
         #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Choose a path inside a storage folder"))
+        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Check that the storage is mounted"))
         #expect(cure(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
         #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
         #expect(cure(.notPreferred, .lost).hasSuffix("Or allow all servers: `ovm vm set web --preferred \"\"`."))

@@ -70,19 +70,6 @@ struct ConsoleLogTests {
         #expect(try files.filter { $0.hasPrefix("guest-") } == ["guest-db.log", "guest-web.log.old"])
     }
 
-    @Test("the name of an incoming migration does not give the log of another machine")
-    func separatesMigrations() throws {
-        defer { unlinkFolder() }
-        try start(1, as: "web")
-        try start(2, as: "web--incoming")
-
-        try start(1, as: "web")
-        try write("guest-web--incoming.log", "secret")
-
-        #expect(try log(of: 1) == "secret")
-        #expect(throws: ConsoleFailure.self) { try log(of: 2) }
-    }
-
     @Test("after a migration, the newest log counts, whatever its name")
     func readsNewest() throws {
         defer { unlinkFolder() }

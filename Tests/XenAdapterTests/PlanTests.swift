@@ -72,6 +72,18 @@ struct PlanTests {
         #expect(try XenDomainPlan(firmware).boot.kernel == "/usr/lib/xen-4.17/boot/pvgrub64.bin")
     }
 
+    @Test("the name of an incoming migration is refused, because its console log belongs to another machine")
+    func refusesMigrationName() throws {
+        let plain = try Scene.specification("name = 't'; kernel = '/k'", type: .pv)
+        let specification = DomainSpecification(
+            ownership: plain.ownership, name: try #require(VirtualMachineName("web--incoming")), uuid: plain.uuid,
+            configuration: plain.configuration, requirements: plain.requirements)
+
+        let error = #expect(throws: XenRefusal.self) { try XenDomainPlan(specification) }
+
+        #expect(error?.message.contains("ovm vm rename web--incoming") == true)
+    }
+
     @Test("a zero byte is rejected, because it would end a C string")
     func refusesZeroByte() throws {
         #expect(throws: XenRefusal.self) { try Scene.plan("extra = 'quiet\\x00init=/bin/sh'") }

@@ -59,7 +59,7 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .unknownServer(let identity):
             """
             The remote server claims ID \(identity.serverID?.description ?? identity.uri), but its TLS key is not registered for that ID. \
-            That server was probably removed from the pool. To add it back, run `ovm pool join` on it with a new data directory.
+            If `ovm server ls -o wide` does not list the ID, that server is no longer a member, and must join the pool again.
             """
         case .authorityNotPresented:
             """

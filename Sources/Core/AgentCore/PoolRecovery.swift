@@ -32,7 +32,9 @@ package struct PoolRecovery: Sendable {
     ) throws(PoolRecoveryRefusal) {
         var base = PoolState()
         if let snapshot = stored.snapshot {
-            do throws(PoolStateDecodingError) { base = try decoder.decode(snapshot.data) } catch { throw .unreadable(error.message) }
+            do throws(PoolStateDecodingError) { base = try decoder.decode(snapshot.data) } catch {
+                throw .unreadable(error.message + (error.isDamaged ? " Run `ovm pool recover` on another server that still works." : ""))
+            }
         }
         let state = base.preview(of: stored.entries)
         guard let pool = state.pool, let own = state.servers[server], !own.isRemoved else { throw .notAMember }

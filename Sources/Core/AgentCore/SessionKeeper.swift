@@ -127,7 +127,7 @@ extension Agent {
                     .warning,
                     """
                     The service \(restorer.name) is enabled on this server. \
-                    If it stays enabled, the agent will refuse to start virtual machines after the next reboot. \
+                    If it stays enabled, this server will be blocked when its agent next starts or reconnects. \
                     Disable the service now: `\(command)`.
                     """))
         }

@@ -15,7 +15,9 @@ extension PlacementDecision {
         for (_, refusal) in refused {
             guard let there = refused.first(where: { $0.server == refusal.onlyServer }) else { continue }
             // The server may never return. Then the operator needs the other ways out.
-            if there.refusal == .dead { continue }
+            if there.refusal == .dead, let cure = refusal.cure(for: machine) ?? refusal.cure(on: there.server, for: machine, status) {
+                return cure
+            }
             if let cure = there.refusal.cure(on: there.server, for: machine, status) ?? there.refusal.cure(for: machine) { return cure }
         }
         // Disks come first, because they also keep the machine from other servers.
@@ -92,9 +94,8 @@ extension PlacementRefusal {
         case .joining: return "Try again when server \(server) has joined. `ovm server ls` shows its status."
         case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
-        case .storageNotSeen where status == .poweredOff || status == .error:
-            return "Choose a path inside a storage folder: `ovm vm edit \(machine)`. `ovm server show \(server)` lists these folders."
-        case .storageNotSeen: return "Make the disk's folder a storage folder of server \(server)."
+        case .storageNotSeen:
+            return "Check that the storage is mounted, and that the path is right. `ovm server show \(server)` lists the storage folders."
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended: return "Make a server with matching CPUs available, \(discard)"

@@ -76,7 +76,8 @@ extension PoolState {
         guard needs.memory > memory else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
             let free = rooms.filter { $0.memory >= needs.memory.count }.map(\.virtualCPUs).max() ?? virtualCPUs
-            let cause = "The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but no server has room for more than \(free)."
+            let cause =
+                "The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but no suitable server has room for more than \(free)."
             return (cause, "--vcpus \(free)")
         }
         // Both values come from one server, so that the smaller machine fits there.

@@ -27,7 +27,11 @@ package struct ConsoleLogFolder: Sendable {
         try Self.claiming.withLock { _ throws(ConsoleFailure) in
             guard let claim = claims.first(where: { $0.pool == pool && $0.machine == machine }) else {
                 guard Self.time(of: path) != nil else { throw .noLog(cause: "The virtual machine's server has no folder \(path).") }
-                throw .faulty(cause: "The virtual machine has no console log on its server. Logging begins when the machine next starts.")
+                throw .faulty(
+                    cause: """
+                        The virtual machine has no console log on its server. If console logs are turned on there, a log begins with the \
+                        machine's next start.
+                        """)
             }
             let files = files(ofDomainNamed: claim.name)
             return try ConsoleLogFile.tail(of: files.max { (Self.time(of: $0) ?? 0) < (Self.time(of: $1) ?? 0) } ?? files[0])
@@ -43,8 +47,7 @@ package struct ConsoleLogFolder: Sendable {
             let claims = claims
             guard !claims.contains(wanted) else { return }
             let files = files(ofDomainNamed: wanted.name)
-            // The names `web` and `web--incoming` share a file, so equal names are not the only conflict.
-            for claim in claims where self.files(ofDomainNamed: claim.name).contains(where: files.contains) { delete(claim) }
+            for claim in claims where claim.name == wanted.name { delete(claim) }
             // A log without a claim comes from an unmanaged domain, so it is kept for its operator.
             for file in files where rename(file, "\(file).old") != 0 && errno != ENOENT { return }
             for former in claims where former.pool == wanted.pool && former.machine == wanted.machine {

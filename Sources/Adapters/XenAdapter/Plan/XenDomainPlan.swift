@@ -25,6 +25,12 @@ package struct XenDomainPlan: Hashable, Sendable {
 
     /// Plans the domain of a specification.
     package init(_ specification: DomainSpecification) throws(XenRefusal) {
+        // The domain `web--incoming` would share its console log with `web`, which may belong to another account.
+        guard !specification.name.text.hasSuffix("--incoming") else {
+            throw XenRefusal(
+                cause: "Xen uses names that end in `--incoming` for migrations.",
+                cure: "Give the virtual machine another name: `ovm vm rename \(specification.name) NAME`.")
+        }
         let configuration: DomainConfiguration
         do throws(DomainConfigurationError) {
             configuration = try DomainConfigurationText.parse(specification.configuration, file: "vm.cfg")

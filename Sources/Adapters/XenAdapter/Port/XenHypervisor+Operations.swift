@@ -109,7 +109,7 @@ extension XenHypervisor {
         try prepareDeviceModel(plan, what)
         try awaitMemory(for: configuration, what, context)
         // libxl will refuse a name that another domain has. The log of that domain must not change its owner.
-        if try !list(context).contains(where: { $0.name == specification.name.text }) {
+        if try !list(context).contains(where: { $0.name == specification.name.text && $0.state != .dying }) {
             ConsoleLogFolder().claim(specification.name, for: specification.ownership)
         }
         let store = try XenStore(library)
