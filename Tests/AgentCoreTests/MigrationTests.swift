@@ -272,7 +272,7 @@ struct MigrationTests {
             scene.answerListings()
             let cause = try #require(scene.core.state.tasks[task]?.cause)
             #expect(scene.core.state.tasks[task]?.state == .failed)
-            #expect(cause == (result == .done ? "The migrated domain is missing on the target server." : "There is no memory."))
+            #expect(cause == (result == .done ? "After the transfer, the domain was missing on the target server." : "There is no memory."))
         }
     }
 }

@@ -171,10 +171,10 @@ struct FilterTests {
         }
 
         #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Check that the storage is mounted"))
+        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("If the storage is not mounted"))
         #expect(cure(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
         #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
-        #expect(cure(.notPreferred, .lost).hasSuffix("Or allow all servers: `ovm vm set web --preferred \"\"`."))
+        #expect(cure(.notPreferred, .lost).hasSuffix("Or let the pool try the other servers: `ovm vm set web --preferred \"\"`."))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).contains("ovm storage add /srv"))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).contains("--preferred SERVER"))

@@ -145,7 +145,8 @@ struct HostAccessTests {
         scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users//"])))
 
         #expect(scene.state.settings.releasedPaths == ["/dev/mapper"])
-        #expect(scene.state.events.events.last?.text == "Users may no longer use /OVS/users for new disks.")
+        let withdrawal = "Accounts with the role `user` or `manager` may no longer use /OVS/users for new disks."
+        #expect(scene.state.events.events.last?.text == withdrawal)
     }
 
     @Test(

@@ -150,6 +150,24 @@ struct MachineVolumeTests {
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")
     }
 
+    @Test("the advised size fits on a preferred server")
+    func advisesSizeOfPreferred() throws {
+        var pool = try StorageScene(servers: 2)
+        func machine(_ name: String, _ number: UInt64, memory: Int) throws -> VirtualMachine {
+            let definition = MachineDefinition(
+                name: try #require(VirtualMachineName(name)), uuid: UniqueIdentifier(high: 9, low: number), configuration: "name='x'",
+                requirements: MachineRequirements(domainType: .pv, memory: Mebibytes(memory), virtualCPUs: 1),
+                preferredServers: [.numbered(PoolScene.one)])
+            return try Self.create(definition, in: &pool)
+        }
+        let (small, giant) = (try machine("small", 1, memory: 3_000), try machine("giant", 2, memory: 9_000))
+        pool.scene.apply(.startMachine(small.id))
+
+        let message = Self.message(pool.scene.apply(.startMachine(giant.id)))
+
+        #expect(message.hasSuffix("`ovm vm set giant --memory 5000M`."), "\(message)")
+    }
+
     @Test("a machine with too much memory and too many CPUs gets one command for both")
     func refusesTwoExcesses() throws {
         var pool = try StorageScene(servers: 2)

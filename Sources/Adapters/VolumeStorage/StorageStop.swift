@@ -36,6 +36,8 @@ enum StorageStop: Error, Hashable, Sendable {
                 """)
         case ENOMEM, EMFILE, ENFILE:
             .other("The system refused to \(action): \(SystemText.error(code)). Try again when the server is less busy.")
+        case EACCES, EPERM:
+            .other("The system refused to \(action): \(SystemText.error(code)). Check the permissions of the storage, then try again.")
         case EFBIG:
             .other("The system refused to \(action): \(SystemText.error(code)). Use a repository whose file system allows larger files.")
         default:

@@ -152,10 +152,11 @@ struct DomainReconciler: Sendable {
 
     private func view(of machine: VirtualMachine, _ state: PoolState, _ pass: Pass) -> AgentView {
         let here = pass.sightings.first { $0.machine == machine.id }
+        let server = state.servers[pass.identity.server]?.name.text ?? "?"
         return AgentView(
             pool: pass.identity.pool, server: pass.identity.server, session: pass.session, now: pass.now, isStopping: pass.isStopping,
             limits: pass.limits,
-            sighting: here.map { "a copy of the machine runs outside the pool's control, as domain \($0.domain) on the same server" }
+            sighting: here.map { "a copy of the machine runs outside the pool's control, as domain \($0.domain) on server \(server)" }
                 ?? state.sightingWords(of: machine.id),
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, releasedPaths: state.settings.releasedPaths)
     }

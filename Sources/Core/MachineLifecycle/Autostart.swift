@@ -32,6 +32,11 @@ extension MachineStep {
             return endPlacement(
                 .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will try to start the machine again."))
         }
+        if failures.allSatisfy({ $0.cause == short }) {
+            let names = Set(failures.map { servers[$0.server].name }).sorted().joined(separator: ", ")
+            let text = "The automatic start failed \(failures.count) times (on \(names)), always with this error: \"\(short)\""
+            return endPlacement(.off(.failed), task: .failed, cause: PoolLimits.bounded(text))
+        }
         let reasons = failures.enumerated()
             .map { "(\($0.offset + 1)) Server \(servers[$0.element.server].name) reported: \"\($0.element.cause)\"" }
             .joined(separator: " ")

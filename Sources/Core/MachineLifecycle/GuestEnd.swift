@@ -77,7 +77,8 @@ extension VirtualMachine {
             step.failAutomaticStart(placement, cause: cause)
         } else {
             let isRebootStop = reason == .rebootedItself && endManner == nil && placement.end?.isTooSoon != true
-            let text = isRebootStop ? PoolLimits.bounded("\(cause) It stays off because of `on_reboot` in its vm.cfg.") : cause
+            let staysOff = "But the virtual machine stays off because of `on_reboot` in its vm.cfg."
+            let text = isRebootStop ? PoolLimits.bounded("\(cause) \(staysOff)") : cause
             step.endPlacement(.off(placement.offReason(after: reason)), task: placement.stopState, cause: text)
         }
         return step

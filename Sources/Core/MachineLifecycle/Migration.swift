@@ -129,8 +129,8 @@ extension VirtualMachine {
         if let failure = attempt.failure { return failed(failure) }
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
-        case nil: return failed("The migrated domain is missing on the target server.")
-        default: return failed("The machine arrived on the target server in an unexpected state.")
+        case nil: return failed("After the transfer, the domain was missing on the target server.")
+        default: return failed("After the transfer, the domain on the target server should have been paused, but was not.")
         }
     }
 

@@ -102,7 +102,7 @@ extension VirtualMachine {
         default: break
         }
         if let failure = attempts[.unsuspend]?.failure {
-            return (.vanished, "The suspend or migration failed, and the guest could not resume. \(failure)")
+            return (.vanished, "After a failed suspend or migration, the guest no longer runs. \(failure)")
         }
         if case .reboot? = placement.order?.action { return (.requested, "The virtual machine was stopped for a reboot.") }
         if let end = placement.end {

@@ -31,9 +31,11 @@ extension PlacementDecision {
         let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
         // The other advice may discard the memory image, so the harmless advice comes first.
         if status == .suspended, let cure {
-            return "Allow all servers: \(allowAll). If that does not help, \(cure.prefix(1).lowercased())\(cure.dropFirst())"
+            return
+                "Let the pool try the other servers: \(allowAll). If that does not help, \(cure.prefix(1).lowercased())\(cure.dropFirst())"
         }
-        return cure.map { "\($0) Or allow all servers: \(allowAll)." } ?? "Allow all servers: \(allowAll)."
+        return cure.map { "\($0) Or let the pool try the other servers: \(allowAll)." }
+            ?? "Let the pool try the other servers: \(allowAll)."
     }
 }
 
@@ -95,7 +97,7 @@ extension PlacementRefusal {
         case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
-            return "Check that the storage is mounted, and that the path is right. `ovm server show \(server)` lists the storage folders."
+            return "If the storage is not mounted, mount it. Otherwise make a new disk from the file with `ovm disk import`, and attach it."
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended: return "Make a server with matching CPUs available, \(discard)"

@@ -34,7 +34,7 @@ extension PoolState {
         let (decision, outlook) = decideAutomatically(machine, [:])
         switch outlook {
         case .impossible:
-            if let excess = excess(of: machine.requirements) {
+            if let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
                 return "\(excess.cause) Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
             }
             // This one reason excludes every server.
@@ -62,16 +62,21 @@ extension PoolState {
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.
     ///
+    /// - Parameter preferred: the machine's preferred servers. The advised size fits on one of them.
     /// - Returns: the cause, and the options of `ovm vm set` with the greatest size that is free now. If all servers are full, the options
     ///   have the size of the largest server.
-    func excess(of needs: MachineRequirements) -> (cause: String, option: String)? {
+    func excess(of needs: MachineRequirements, preferring preferred: [ServerID]) -> (cause: String, option: String)? {
         let sizes = activeServers.filter { $0.roles.contains(.virtualMachine) && $0.death == nil }.compactMap { server in
             server.facts.map {
-                (memory: $0.capacity, virtualCPUs: $0.processors * settings.overcommitRatio, used: reservations(on: server.id))
+                (
+                    memory: $0.capacity, virtualCPUs: $0.processors * settings.overcommitRatio, used: reservations(on: server.id),
+                    isAllowed: preferred.isEmpty || preferred.contains(server.id)
+                )
             }
         }
         guard let memory = sizes.map(\.memory).max(), let virtualCPUs = sizes.map(\.virtualCPUs).max() else { return nil }
-        let rooms = sizes.map { (memory: $0.memory.count - $0.used.memory.count, virtualCPUs: $0.virtualCPUs - $0.used.virtualCPUs) }
+        let rooms = sizes.filter(\.isAllowed)
+            .map { (memory: $0.memory.count - $0.used.memory.count, virtualCPUs: $0.virtualCPUs - $0.used.virtualCPUs) }
             .filter { $0.memory > 0 && $0.virtualCPUs > 0 }
         guard needs.memory > memory else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
@@ -83,15 +88,16 @@ extension PoolState {
         // Both values come from one server, so that the smaller machine fits there.
         let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
         let limit =
-            room.memory < memory.count ? "no server has room for more than \(room.memory) MiB" : "the largest server has only \(memory)"
+            room.memory < memory.count
+            ? "no suitable server has room for more than \(room.memory) MiB" : "the largest server has only \(memory)"
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return ("\(cause) The machine also has too many virtual CPUs.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")
     }
 
     /// Refuses a new machine that should start by itself, and never could.
-    func requireLargeServer(for definition: MachineDefinition) throws(Refused) {
-        guard definition.startsWhenReady, let excess = excess(of: definition.requirements) else { return }
+    func requireLargeServer(for definition: MachineDefinition, preferring preferred: [ServerID]) throws(Refused) {
+        guard definition.startsWhenReady, let excess = excess(of: definition.requirements, preferring: preferred) else { return }
         throw Refused(
             .noServerFits,
             "\(excess.cause) Use `\(excess.option)` or less. Or omit `--start` to create \(definition.name) without starting it.")

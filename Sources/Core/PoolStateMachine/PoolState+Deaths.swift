@@ -44,7 +44,7 @@ extension PoolState {
         note(
             entry, .server, server.name.text, .serverDeclaredDead,
             "Server \(server.name) was declared dead. \(consequence)")
-        endMigrations(with: server, because: "it was declared dead", wasBooted: true, entry)
+        endMigrations(with: server, event: "was declared dead", wasBooted: true, entry)
         endPlacements(on: id, "was declared dead", formerFacts: server.facts, entry)
         leaveImages(to: id, "was declared dead", entry)
         setStrays(of: id, to: [], entry)

@@ -73,12 +73,14 @@ extension PoolState {
         }
         guard let machine = held.first else { return }
         let images = held.count > 1 ? "images of \(held.count) suspended virtual machines, including" : "image of suspended virtual machine"
-        let condition = directory[server.id].isHeard ? "" : " when \(server.name) is reachable again"
+        let isHeard = directory[server.id].isHeard
+        let (silence, condition) = isHeard ? ("", "") : ("The server is unreachable. ", " when the server is back")
+        let target = held.count > 1 ? "each machine" : machine.name.text
         throw Refused(
             .serverInUse,
             """
             Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name). \
-            Resume \(machine.name)\(condition), or discard the memory image: `ovm vm stop \(machine.name) --force`.
+            \(silence)Resume \(target)\(condition), or discard its memory image: `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

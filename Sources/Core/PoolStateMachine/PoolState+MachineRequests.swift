@@ -108,7 +108,7 @@ extension PoolState {
         of decision: PlacementDecision, for machine: VirtualMachine, _ verb: String
     ) throws(Refused) -> (server: Server, decision: PlacementDecision) {
         guard let chosen = decision.chosen, let server = servers[chosen] else {
-            let smaller = excess(of: machine.requirements).map {
+            let smaller = excess(of: machine.requirements, preferring: machine.preferredServers).map {
                 "Make the virtual machine smaller: `ovm vm set \(machine.name) \($0.option)`."
             }
             // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.

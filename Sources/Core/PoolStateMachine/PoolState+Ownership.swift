@@ -72,21 +72,25 @@ extension PoolState {
     ) throws(Refused) {
         guard let group = machine.group.flatMap({ groups[$0] }), group.quota != GroupQuota() else { return }
         let used = usage(of: group.id, without: machine.id)
-        func refusal(_ limit: String, _ used: String, _ needed: String, _ option: String) -> Refused {
-            Refused(
+        func refusal(_ limit: String, _ used: String, _ needed: String, _ option: String, isTooLarge: Bool) -> Refused {
+            let cure = isTooLarge ? "Make the machine smaller" : "Stop another virtual machine of the group"
+            return Refused(
                 .quotaExceeded,
                 """
                 Group "\(group.name)" has a quota of \(limit). Its running virtual machines use \(used), and virtual machine \
-                \(machine.name) needs \(needed). Stop another virtual machine of the group, or ask an administrator for a larger quota: \
+                \(machine.name) needs \(needed). \(cure), or ask an administrator for a larger quota: \
                 `ovm group set \(group.name) \(option)`.
                 """)
         }
         if let limit = group.quota.memory, new.memory > former?.memory ?? .zero, used.memory + new.memory > limit {
-            throw refusal("\(limit) of memory", "\(used.memory)", "\(new.memory)", "--memory \((used.memory + new.memory).count)M")
+            throw refusal(
+                "\(limit) of memory", "\(used.memory)", "\(new.memory)", "--memory \((used.memory + new.memory).count)M",
+                isTooLarge: new.memory > limit)
         }
         if let limit = group.quota.virtualCPUs, new.virtualCPUs > former?.virtualCPUs ?? 0, used.virtualCPUs + new.virtualCPUs > limit {
             throw refusal(
-                "\(limit) virtual CPUs", "\(used.virtualCPUs)", "\(new.virtualCPUs)", "--vcpus \(used.virtualCPUs + new.virtualCPUs)")
+                "\(limit) virtual CPUs", "\(used.virtualCPUs)", "\(new.virtualCPUs)", "--vcpus \(used.virtualCPUs + new.virtualCPUs)",
+                isTooLarge: new.virtualCPUs > limit)
         }
     }
 }

@@ -175,10 +175,10 @@ extension PoolState {
             texts.append("Storage \(PoolLimits.bounded(path)) is no longer marked as shared by all servers.")
         }
         for path in settings.releasedPaths where !former.releasedPaths.contains(path) {
-            texts.append("Users may now use \(PoolLimits.bounded(path)) for disks.")
+            texts.append("Accounts with the role `user` or `manager` may now use the files in \(PoolLimits.bounded(path)) as disks.")
         }
         for path in former.releasedPaths where !settings.releasedPaths.contains(path) {
-            texts.append("Users may no longer use \(PoolLimits.bounded(path)) for new disks.")
+            texts.append("Accounts with the role `user` or `manager` may no longer use \(PoolLimits.bounded(path)) for new disks.")
         }
         for text in texts { note(entry, .pool, pool?.name ?? "", .settingChanged, text) }
     }

@@ -67,7 +67,7 @@ extension PoolState {
         server.death = nil
         server.boot = hello.boot
         server.run = hello.run
-        endMigrations(with: server, because: "its agent was restarted", wasBooted: wasBooted, entry)
+        endMigrations(with: server, event: "was disconnected by an agent restart", wasBooted: wasBooted, entry)
         let isBoundNow = server.hardware == nil && hello.hardware != nil
         server.hardware = server.hardware ?? hello.hardware
         server.facts = hello.facts
@@ -101,7 +101,7 @@ extension PoolState {
 
     mutating func release(_ id: ServerID, _ session: SessionNumber, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let server = try self.server(id, in: session)
-        endMigrations(with: server, because: "its agent was stopped", wasBooted: false, entry)
+        endMigrations(with: server, event: "was disconnected, because its agent was stopped", wasBooted: false, entry)
         servers[id]?.isSessionOpen = false
         servers[id]?.changedAt = appliedIndex
         note(
@@ -126,7 +126,7 @@ extension PoolState {
         }
         let obstacle = PoolLimits.bounded(obstacle)
         guard server.isSessionOpen || server.obstacle != obstacle else { return .none }
-        if server.isSessionOpen { endMigrations(with: server, because: "its agent was restarted", wasBooted: false, entry) }
+        if server.isSessionOpen { endMigrations(with: server, event: "was disconnected by an agent restart", wasBooted: false, entry) }
         servers[id]?.isSessionOpen = false
         servers[id]?.obstacle = obstacle
         servers[id]?.changedAt = appliedIndex
@@ -207,7 +207,7 @@ extension PoolState {
         servers[server.id]?.isReachable = false
         servers[server.id]?.changedAt = appliedIndex
         if server.isReachable { note(entry, .server, server.name.text, .serverLost, "Server \(server.name) is unreachable.") }
-        endMigrations(to: server, because: "it is unreachable", entry)
+        endMigrations(to: server, event: "became unreachable", entry)
         for machine in machines(on: server.id).compactMap({ machines[$0] }) { commit(machine.serverLost(directory), entry) }
         explainJobs(of: server.id)
     }

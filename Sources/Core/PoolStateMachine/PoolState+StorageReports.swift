@@ -41,7 +41,20 @@ extension PoolState {
         for subject in job.nextSubjects { leaveOut(subject, because: job, entry) }
         let isCancelled = result == .cancelled || job.isCancelled && !job.nextSubjects.isEmpty
         let state: PoolTaskState = next.failure != nil ? .failed : isCancelled ? .cancelled : .done
-        endTask(job.id, state, cause: next.failure ?? (isCancelled ? "The task was cancelled." : job.subject.wordsWhenDone))
+        endTask(job.id, state, cause: next.failure ?? (isCancelled ? "The task was cancelled." : wordsWhenDone(job.subject)))
+    }
+
+    /// The result of a task whose last step this was.
+    private func wordsWhenDone(_ subject: StorageJobSubject) -> String {
+        switch subject {
+        case .prepare: return "The repository is ready."
+        case .make(let id, _):
+            // The task of a machine or a template can make several volumes.
+            guard let volume = volumes[id], user(of: volume) == nil else { return "All new disks are ready." }
+            return "\(volume.subject) is ready."
+        case .resize: return "The disk has its new size."
+        case .delete: return "The deletion is complete."
+        }
     }
 
     /// - Returns: the cause of a failure.
@@ -73,7 +86,7 @@ extension PoolState {
     private mutating func made(_ id: VolumeID, _ findings: StorageFindings, _ entry: PoolEntry) -> String? {
         guard var volume = volumes[id] else { return nil }
         if let failure = findings.excess {
-            fail(id, because: failure, entry)
+            fail(id, because: failure, isRefused: true, entry)
             return failure
         }
         volume.state = .ready
@@ -99,13 +112,14 @@ extension PoolState {
         note(entry, volume, .volumeChanged, "\(volume.subject) grew from \(former) to \(volume.size).")
     }
 
-    private mutating func fail(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
+    private mutating func fail(_ id: VolumeID, because cause: String, isRefused: Bool = false, _ entry: PoolEntry) {
         guard var volume = volumes[id] else { return }
         let work = if case .deleting = volume.state { "deletion" } else { "creation" }
         volume.state = .failed(cause: cause)
         volume.reserved = .zero
         store(volume)
-        note(entry, volume, .volumeFailed, "\(volume.subject) is unusable, because its \(work) did not finish. \(cause)")
+        let reason = isRefused ? "" : ", because its \(work) did not finish"
+        note(entry, volume, .volumeFailed, "\(volume.subject) is unusable\(reason). \(cause)")
     }
 
     private mutating func deleted(_ id: VolumeID, _ entry: PoolEntry) {
@@ -125,18 +139,6 @@ extension PoolState {
     private mutating func dropUnlessUsed(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
         guard let volume = volumes[id] else { return }
         if user(of: volume) == nil { drop(id, because: cause, entry) } else { fail(id, because: cause, entry) }
-    }
-}
-
-extension StorageJobSubject {
-    /// The result of a task whose last step this was.
-    fileprivate var wordsWhenDone: String {
-        switch self {
-        case .prepare: "The repository is ready."
-        case .make: "All data has been written."
-        case .resize: "The disk has its new size."
-        case .delete: "The deletion is complete."
-        }
     }
 }
 

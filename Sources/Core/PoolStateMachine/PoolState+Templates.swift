@@ -85,8 +85,8 @@ extension PoolState {
             let name = template.name
             let news =
                 isApproved
-                ? "Template \"\(name)\" is now approved for use by all accounts."
-                : "Template \"\(name)\" is no longer approved for use by all accounts."
+                ? "Template \"\(name)\" is now approved, so every account may use it."
+                : "Template \"\(name)\" is no longer approved, so it is private to its owner and its group."
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:

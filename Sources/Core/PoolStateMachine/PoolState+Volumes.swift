@@ -157,7 +157,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved for use by all accounts, because \(reason). \
+                \(volume.subject) cannot be approved for all accounts, because \(reason). \
                 Instead, create a template from \(source), and approve the template.
                 """)
         }
@@ -168,8 +168,8 @@ extension PoolState {
         store(changed)
         let news =
             isApproved
-            ? "\(volume.subject) is now approved for use by all accounts."
-            : "\(volume.subject) is no longer approved for use by all accounts."
+            ? "\(volume.subject) is now approved, so every account may use it."
+            : "\(volume.subject) is no longer approved, so it is private to its owner and its group."
         note(entry, volume, .volumeChanged, news)
     }
 

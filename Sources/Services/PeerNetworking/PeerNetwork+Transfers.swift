@@ -126,7 +126,7 @@ extension PeerNetwork: TransferPort {
         let attempt = TransferAttempt(machine: transfer.machine, epoch: transfer.epoch)
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
         guard board.awaited[attempt] == nil else {
-            throw TransferFailure("The target server was asked twice to receive the virtual machine. Try again.")
+            throw TransferFailure("The target server refused a duplicate request for this migration. Start a new migration.")
         }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }

@@ -81,7 +81,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         switch event {
         case let handshake as TLSHandshakeCompleted:
             guard let question else { return }
-            guard question.isExpected(handshake.peer) else { return fail("The address of \(lower(other)) leads to a different server.") }
+            guard question.isExpected(handshake.peer) else { return fail("Another server answered at the address of \(lower(other)).") }
             send(.transferCall(question.call))
         case ChannelEvent.inputClosed:
             conclude(.failure(broken))

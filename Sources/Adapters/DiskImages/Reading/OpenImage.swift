@@ -64,6 +64,7 @@ extension VolumeError {
         guard code != ENOMEM, code != EMFILE, code != ENFILE else {
             return VolumeError(.other, "The server cannot \(action): \(reason). Try again when the server is less busy.")
         }
-        return VolumeError(.other, "The server cannot \(action): \(reason). Check \(place ?? "the storage"), then try again.")
+        let aspect = code == EACCES || code == EPERM ? "the permissions of " : ""
+        return VolumeError(.other, "The server cannot \(action): \(reason). Check \(aspect)\(place ?? "the storage"), then try again.")
     }
 }

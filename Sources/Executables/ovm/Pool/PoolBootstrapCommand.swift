@@ -69,12 +69,12 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
         commandName: "bootstrap",
         abstract: "Create a pool with this server as its first member.",
         discussion: """
+            The command first checks that this server is ready. For example, Xen must be running. If a check fails, nothing is changed.
+
             The command creates the pool's database, its certificate authority, a certificate for this server and the first administrator \
             account. Then it starts the agent.
 
             The command also disables the xendomains service. Otherwise that service would start virtual machines by itself at boot.
-
-            The command first checks this server, for example that Xen is running. If a check fails, nothing is changed.
 
               ovm pool bootstrap --name hospital --address ovs1:8899 --query ovs1:4443
             """)

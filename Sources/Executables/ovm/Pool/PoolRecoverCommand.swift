@@ -10,7 +10,7 @@ import WireFormat
 struct PoolRecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Rebuild the pool from this server after the majority is lost.",
+        abstract: "Rebuild the pool from this server if too many servers are permanently lost.",
         discussion: """
             A pool needs more than half of its voting servers (the servers that elect the master). Use this command only if too few are \
             left and the lost servers will never return. Any changes that were stored only on the lost servers are gone.
@@ -28,7 +28,7 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             5. Run `ovm pool recover` on the chosen server, and type the pool's name at the prompt. The command refuses if it can still \
             reach another voting server.
 
-            6. Run `ovm server declare-dead` and `ovm server remove` for each of the other servers.
+            6. Run `ovm server declare-dead` and `ovm server remove` for every server except the chosen one.
 
             To add a removed server again, boot it and move its old data aside: `mv /var/lib/ovm /var/lib/ovm.old`. Then run `ovm pool \
             join` there.

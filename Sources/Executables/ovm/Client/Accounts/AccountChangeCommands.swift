@@ -16,7 +16,8 @@ struct AccountSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the role, the groups or the expiry of an account.",
         discussion: """
-            The changes apply immediately. For example, if the account loses access to a virtual machine, its open console closes.
+            The changes apply immediately. For example, an account that loses access to a virtual machine is disconnected from \
+            that machine's console.
 
             If you make several changes and the command fails, some changes may still have been applied. Check the result with `ovm \
             account show NAME`.

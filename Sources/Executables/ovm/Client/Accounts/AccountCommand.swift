@@ -133,8 +133,8 @@ struct AccountCommand: AsyncParsableCommand {
                 If you name someone else's account, the command prints the new token. \
                 With --pool-file, the command writes the token to a new pool file instead.
 
-                If you replace your own token, the command saves the new one in your pool file. \
-                But if you are logged in with `ovm login`, the command prints the token and logs you out. Then run `ovm login` again.
+                If you replace your own token, the command normally saves the new one in your pool file. \
+                If you logged in with `ovm login`, the command only prints the token and logs you out. Then run `ovm login` again.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

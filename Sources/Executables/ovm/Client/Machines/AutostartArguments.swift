@@ -19,7 +19,7 @@ struct AutostartArguments: ParsableArguments {
     var startOrder: Int?
     @Option(
         help: ArgumentHelp(
-            "The pause between the start of this virtual machine and the next one in the start order (0s to 10m; default: 0s).",
+            "How long this virtual machine must run before the pool starts those with a higher --start-order (0s to 10m; default: 0s).",
             valueName: "time"))
     var startDelay: DelayArgument?
 

@@ -7,9 +7,9 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create", abstract: "Create a virtual machine: from a template, with empty disks, or from a vm.cfg.",
         discussion: """
-            By default, the pool generates a vm.cfg from your options. With --template, the pool uses the template's settings. Without a \
-            template, you get an HVM virtual machine with a VNC display and one network interface. To change the vm.cfg later, use `ovm vm \
-            edit`.
+            The pool generates a vm.cfg from your options. With --template, the remaining settings come from the template. Without \
+            --template, you get an HVM virtual machine with a VNC display and one network interface. To change the vm.cfg later, use \
+            `ovm vm edit`.
 
               ovm vm create db01 --memory 4G --disk 40G --cd debian --start
               ovm vm create web02 --template debian12 --disk 80G --ssh-key key.pub --start
@@ -113,7 +113,10 @@ struct MachinePartsArguments: ParsableArguments {
         help: ArgumentHelp(
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
-                "With a template, `--disk 80G` grows the new machine's first disk to 80G. A second --disk does the same for the second disk.",
+                """
+                With a template, `--disk 80G` grows the new machine's first disk to 80G. \
+                A second --disk does the same for the second disk.
+                """,
             valueName: "size"),
         completion: .diskNames)
     var disk: [Disk] = []

@@ -28,7 +28,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     var file: String?
     @Option(
         help: ArgumentHelp(
-            "With -f: the version of the vm.cfg that you edited. The command printed the version when it saved your edits.",
+            "With -f: the version of the vm.cfg that you edited. Copy the version from the message about your saved edits.",
             discussion: "If the pool has a newer version, it refuses your edits.", valueName: "version"))
     var basedOn: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String

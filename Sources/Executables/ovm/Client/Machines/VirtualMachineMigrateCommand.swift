@@ -18,9 +18,9 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
             For these types, the command warns you and pauses the guest during the migration. \
             A virtual machine never runs on two servers at once, even if a server or an agent fails.
 
-            The command also warns you if the target server breaks a soft rule.
+            The command also warns you if the migration would break a soft rule (see `ovm rule --help`).
 
-            To cancel a migration, use `ovm task cancel`. This no longer works once the target server has taken over.
+            You can cancel a migration with `ovm task cancel` until the target server has taken over the virtual machine.
             """)
 
     @OptionGroup var options: ReadingOptions

@@ -46,8 +46,9 @@ struct PoolSetCommand: AsyncParsableCommand {
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            Use --correct-time if `ovm pool status` shows a time that is ahead of the real time. \
-            First synchronize all server clocks, and wait 30 seconds. Then log in with an account that has no expiry date, and run:
+            Use --correct-time if the pool's time (see `ovm pool status`) is ahead of the real time. \
+            The wrong time can make accounts expire early, so use an account that never expires. \
+            Synchronize all server clocks, wait 30 seconds, and then run:
 
               ovm pool set --correct-time
             """)

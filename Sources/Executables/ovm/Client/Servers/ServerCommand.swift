@@ -86,7 +86,8 @@ struct ServerCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove", abstract: "Remove a server from the pool.",
             discussion: """
-                First migrate or stop all virtual machines on the server. If the server is dead, first run `ovm server declare-dead`.
+                First migrate or stop all virtual machines on the server. If the server is dead, skip that step and run `ovm server \
+                declare-dead` before you remove the server.
 
                 To add a removed server again, run `ovm pool join` on it with a new join token.
 

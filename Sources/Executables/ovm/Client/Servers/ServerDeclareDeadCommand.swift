@@ -14,7 +14,7 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
             and asks you to type the server's name.
 
             After you confirm, the virtual machines can start on other servers. The pool automatically restarts the virtual machines that \
-            were running, except those with --autostart off.
+            were running, except those whose `autostart` setting is off.
 
             Warning: if the server is still on, its virtual machines can run on two servers at once. This corrupts their disks. When the \
             server reconnects, it powers off its copies of these virtual machines, but the disks may already be damaged.

@@ -8,7 +8,8 @@ struct StorageAdoptCommand: AsyncParsableCommand {
         commandName: "adopt", abstract: "Adopt the virtual machines, templates and disks of an Oracle VM 2.x repository.",
         discussion: """
             First shut down the repository's virtual machines in Oracle VM. \
-            Then add the repository's folder to the pool, for example with `ovm storage add /OVS`. This creates a repository named "OVS".
+            Then add the repository's folder to the pool, for example with `ovm storage add /OVS`. \
+            The pool then lists the repository under the name "OVS".
 
             Adopting registers the repository's contents in the pool. No files are moved or copied. The Oracle VM folders are adopted as \
             follows:

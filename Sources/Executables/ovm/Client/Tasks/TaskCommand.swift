@@ -91,8 +91,8 @@ struct TaskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "cancel", abstract: "Cancel an unfinished task.",
             discussion: """
-                You can cancel a task that is still waiting. You can also interrupt a virtual machine's start, a disk copy or a disk \
-                import. You cannot cancel the deletion of a disk.
+                You can cancel a task that is still waiting. You can also interrupt a virtual machine's start, a migration, a disk copy \
+                or a disk import. You cannot cancel the deletion of a disk.
 
                 If you cancel a migration, the virtual machine stays on its old server. Once the target server has taken over, it is too \
                 late to cancel.
