@@ -226,9 +226,8 @@ enum OpenAPIProblems {
         "assignMachine": PoolRefusal(
             .quotaExceeded,
             """
-            Group "shop" has a quota of 1024 MiB of memory. Its running virtual machines use 512 MiB, and virtual machine web01 needs 1024 \
-            MiB. Stop another virtual machine of the group, or ask an administrator for a larger quota: `ovm group set shop --memory \
-            1536M`.
+            Group "shop" has a quota of 4096 MiB of memory. Its running virtual machines use 0 MiB, and virtual machine web01 needs 8192 \
+            MiB. Make the machine smaller, or ask an administrator for a larger quota: `ovm group set shop --memory 8192M`.
             """),
         "removeServer": PoolRefusal(
             .serverInUse,
