@@ -97,7 +97,10 @@ extension PlacementRefusal {
         case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
-            return "If the storage is not mounted, mount it. Otherwise make a new disk from the file with `ovm disk import`, and attach it."
+            return """
+                If the storage is not mounted, mount it. Otherwise make a new disk from the file with `ovm disk import`. \
+                Then detach the old disk, and attach the new one.
+                """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended: return "Make a server with matching CPUs available, \(discard)"
