@@ -21,6 +21,16 @@ struct ExplanationTextTests {
         #expect(Self.check(chosen: "beta", obstacle: "It is Unknown.") == "web01 cannot migrate now. It is Unknown.")
     }
 
+    @Test("a check for an unsuitable server does not deny that other servers fit")
+    func requestedServer() {
+        var check = MigrationCheckDocument(
+            machine: "web01", from: "alpha", chosen: nil, isLive: true, obstacle: nil,
+            servers: [ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)])
+        check.cure = "Choose beta."
+
+        #expect(ExplanationText.text(of: check).note == "web01 cannot migrate to the requested server. Choose beta.")
+    }
+
     @Test("a migration warns of the soft rules that its target breaks, and not of those of other servers")
     func brokenRules() {
         let broken = [BrokenRuleDocument(rule: "apart", message: "beta does not satisfy the soft rule \"apart\".")]

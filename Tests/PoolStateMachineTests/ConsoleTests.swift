@@ -56,7 +56,7 @@ struct ConsoleTests {
         let id = try scene.createMachine("web")
         scene.apply(.deleteMachine(id))
 
-        #expect(scene.state.machineDeletions == ["web": scene.state.poolTime])
+        #expect(scene.state.machineDeletions == [id: scene.state.poolTime])
     }
 
     @Test("viewers and servers may not open a console")

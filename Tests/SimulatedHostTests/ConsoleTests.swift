@@ -60,9 +60,9 @@ struct ConsoleTests {
             #expect(prompt.contains("root@machine-7"))
             let log = String(decoding: try await client.consoleLog(of: VirtualMachineID(7), in: Scene.pool), as: UTF8.self)
             #expect(log.contains("Simulated guest machine-7") && log.contains("root@machine-7:~$ "))
-            await client.tidyConsoleLogs(ConsoleLogReview(placed: ["machine-7"], deleted: ["machine-7": .zero]))
+            await client.tidyConsoleLogs(ConsoleLogReview(pool: Scene.pool, placed: [], deleted: [VirtualMachineID(8): .zero]))
             _ = try await client.consoleLog(of: VirtualMachineID(7), in: Scene.pool)
-            await client.tidyConsoleLogs(ConsoleLogReview(placed: [], deleted: ["machine-7": .zero]))
+            await client.tidyConsoleLogs(ConsoleLogReview(pool: Scene.pool, placed: [], deleted: [VirtualMachineID(7): .zero]))
             await #expect(throws: ConsoleFailure.self) { _ = try await client.consoleLog(of: VirtualMachineID(7), in: Scene.pool) }
         }
     }

@@ -28,6 +28,12 @@ struct ConsoleLogTests {
         String(decoding: try ConsoleLogFolder(folder).tail(of: VirtualMachineID(machine), in: PoolID(high: 0, low: 1)), as: UTF8.self)
     }
 
+    /// The machines were deleted 1,000 seconds after 1970.
+    private func tidy(placed: Set<String>, deleted: [UInt64]) {
+        let times = Dictionary(uniqueKeysWithValues: deleted.map { (VirtualMachineID($0), PoolTime(milliseconds: 1_000_000)) })
+        ConsoleLogFolder(folder).tidy(ConsoleLogReview(pool: PoolID(high: 0, low: 1), placed: placed, deleted: times))
+    }
+
     @Test("a machine that gets a used name cannot read the log of the former owner")
     func separatesOwners() throws {
         defer { unlinkFolder() }
@@ -88,12 +94,25 @@ struct ConsoleLogTests {
             try write("guest-\(name).log", name)
         }
         for file in try files { try write(file, "", time: file == "guest-again.log" ? 2_000 : 1_000) }
-        let time = PoolTime(milliseconds: 1_000_000)
 
-        ConsoleLogFolder(folder).tidy(ConsoleLogReview(placed: ["placed"], deleted: ["gone": time, "again": time, "placed": time]))
+        tidy(placed: ["placed"], deleted: [0, 1, 2])
 
         #expect(try files.prefix(3) == ["guest-again.log", "guest-other.log", "guest-placed.log"])
         #expect(try files.count == 6, "each log keeps its claim")
+    }
+
+    @Test("a deletion leaves the logs of other machines, also of a machine with the same number in another pool")
+    func deletesByOwner() throws {
+        defer { unlinkFolder() }
+        try start(1, as: "web")
+        try start(2, as: "former")
+        try start(3, as: "foreign", pool: 2)
+        for file in try files + ["guest-web.log", "guest-former.log", "guest-foreign.log"] { try write(file, "") }
+
+        // Machine 1 was renamed, and machine 3 got the name `web` but never ran. Machine 2 was renamed before its deletion.
+        tidy(placed: [], deleted: [2, 3])
+
+        #expect(try files.filter { $0.hasPrefix("guest-") } == ["guest-foreign.log", "guest-web.log"])
     }
 
     @Test("a long log is shortened to its end, and xenconsoled goes on behind it")
@@ -104,7 +123,7 @@ struct ConsoleLogTests {
         let daemon = open("\(folder)/guest-web.log", O_WRONLY | O_APPEND)
         defer { close(daemon) }
 
-        ConsoleLogFolder(folder).tidy(ConsoleLogReview(placed: ["web"], deleted: [:]))
+        tidy(placed: ["web"], deleted: [])
         _ = Array(" more".utf8).withUnsafeBytes { Foundation.write(daemon, $0.baseAddress, $0.count) }
 
         let left = try String(contentsOfFile: "\(folder)/guest-web.log", encoding: .utf8)

@@ -102,8 +102,8 @@ final class HostDesk {
         case .consoleLog(let machine):
             let log = consoles.log(of: VirtualMachineID(machine))
             connection.answer(request.id, .consoleLog(log.map { Data($0.suffix(ConsoleLimits.logBytes)) }))
-        case .deleteLogs(let names):
-            consoles.deleteLogs(ofDomainsNamed: Set(names))
+        case .deleteLogs(let machines):
+            consoles.deleteLogs(of: Set(machines.map { VirtualMachineID($0) }))
             connection.answer(request.id, .logsDeleted)
         case .perform(let document): begin(try document.operation(), request.id, connection)
         case .deliver(let document):

@@ -29,7 +29,7 @@ enum HostCall: Codable, Sendable {
     case attachDisplay(domain: UInt32)
     case consoleLog(machine: UInt64)
     /// Deletes the logs of domains that have gone.
-    case deleteLogs(names: [String])
+    case deleteLogs(machines: [UInt64])
 }
 
 /// An answer or a notification of a served host, as one line of JSON.

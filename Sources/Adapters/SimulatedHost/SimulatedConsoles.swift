@@ -45,7 +45,7 @@ final class SimulatedConsoles {
     }
 
     /// Deletes the logs of domains that have gone.
-    func deleteLogs(ofDomainsNamed names: Set<String>) { logs.removeAll { names.contains($0.name) } }
+    func deleteLogs(of machines: Set<VirtualMachineID>) { logs.removeAll { $0.machine.map(machines.contains) ?? false } }
 
     // MARK: Connections
 

@@ -58,10 +58,10 @@ extension SimulatedHypervisor: ConsolePort {
 
     /// The host itself limits the length of its logs.
     package func tidyConsoleLogs(_ review: ConsoleLogReview) async {
-        let names = review.deleted.keys.filter { !review.placed.contains($0) }.sorted()
-        guard !names.isEmpty else { return }
+        let machines = review.deleted.keys.map(\.number).sorted()
+        guard !machines.isEmpty else { return }
         do {
-            _ = try await look(.deleteLogs(names: names))
+            _ = try await look(.deleteLogs(machines: machines))
         } catch {
             // The logs stay until the next attempt.
             return

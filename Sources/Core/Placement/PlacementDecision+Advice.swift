@@ -29,13 +29,9 @@ extension PlacementDecision {
             return cure ?? "The pool needs another server. To create a join token for a new server, run `ovm pool token create`."
         }
         let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
-        // The other advice may discard the memory image, so the harmless advice comes first.
-        if status == .suspended, let cure {
-            return
-                "Let the pool try the other servers: \(allowAll). If that does not help, \(cure.prefix(1).lowercased())\(cure.dropFirst())"
-        }
-        return cure.map { "\($0) Or let the pool try the other servers: \(allowAll)." }
-            ?? "Let the pool try the other servers: \(allowAll)."
+        // The other advice may discard the memory image. A suspended machine gets it only when all servers are allowed.
+        guard let cure, status != .suspended else { return "Let the pool try the other servers: \(allowAll)." }
+        return "\(cure) Or let the pool try the other servers: \(allowAll)."
     }
 }
 
@@ -83,7 +79,7 @@ extension PlacementRefusal {
             status == .poweredOff || status == .error ? ", or \(change): `ovm vm edit \(machine)`." : "."
         }
         switch self {
-        case .inMaintenance: return "End the maintenance: `ovm server maintenance off \(server)`."
+        case .inMaintenance: return "A manager can end the maintenance: `ovm server maintenance off \(server)`."
         case .imageNotReached(let image):
             let advice = image.root.map { "Mount \($0) on a running server" } ?? "Make server \(image.name) available again"
             return "\(advice), \(discard)"

@@ -12,10 +12,12 @@ extension PoolState {
         return (server, machine.epoch)
     }
 
-    /// The names of deleted machines and the times of their deletion, as far back as the events go.
-    package var machineDeletions: [String: PoolTime] {
-        var times: [String: PoolTime] = [:]
-        for event in events.events where event.kind == PoolEventKind.machineDeleted.rawValue { times[event.object] = event.time }
+    /// The deleted machines and the times of their deletion, as far back as the events go.
+    package var machineDeletions: [VirtualMachineID: PoolTime] {
+        var times: [VirtualMachineID: PoolTime] = [:]
+        for event in events.events where event.kind == PoolEventKind.machineDeleted.rawValue {
+            if let machine = event.subject?.machine { times[machine] = event.time }
+        }
         return times
     }
 

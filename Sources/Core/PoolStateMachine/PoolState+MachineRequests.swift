@@ -108,15 +108,22 @@ extension PoolState {
         of decision: PlacementDecision, for machine: VirtualMachine, _ verb: String
     ) throws(Refused) -> (server: Server, decision: PlacementDecision) {
         guard let chosen = decision.chosen, let server = servers[chosen] else {
-            let smaller = excess(of: machine.requirements, preferring: machine.preferredServers).map {
-                "Make the virtual machine smaller: `ovm vm set \(machine.name) \($0.option)`."
-            }
-            // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.
-            let cure = (machine.status == .suspended ? nil : smaller) ?? decision.cure(for: machine.name, status: machine.status)
             let reasons = Self.reasons(of: decision, limit: 8)
+            let cure = cure(of: decision, for: machine)
             throw Refused(.noServerFits, "No server can \(verb) virtual machine \(machine.name). \(reasons)\(cure)")
         }
         return (server, decision)
+    }
+
+    /// Returns the advice for a decision that has chosen no server.
+    func cure(of decision: PlacementDecision, for machine: VirtualMachine) -> String {
+        // The operator has asked for an unsuitable server, but another one fits.
+        if let best = decision.verdicts.first, case .score = best.finding { return "Choose another server, for example \(best.name)." }
+        // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.
+        if machine.status != .suspended, let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
+            return "Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
+        }
+        return decision.cure(for: machine.name, status: machine.status)
     }
 
     /// One sentence for each of the first servers, with a space after it. The API finds these sentences by their first word, `Server`.

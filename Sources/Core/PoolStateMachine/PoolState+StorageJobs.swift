@@ -109,7 +109,7 @@ extension PoolState {
         if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
             return """
                 The task waits, because all servers with the role `utility` are in maintenance. \
-                End the maintenance of one: `ovm server maintenance off \(first)`.
+                A manager can end the maintenance: `ovm server maintenance off \(first)`.
                 """
         }
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()

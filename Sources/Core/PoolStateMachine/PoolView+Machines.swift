@@ -59,6 +59,11 @@ extension PoolView {
         state.shown(state.decidePlacement(for: machine, without: without, memory: memory, virtualCPUs: virtualCPUs), to: sight)
     }
 
+    /// Returns the advice that a refused start or migration would have. Nil if the decision has chosen a server.
+    package func cure(of decision: PlacementDecision, for machine: VirtualMachine) -> String? {
+        decision.chosen == nil ? state.cure(of: decision, for: machine) : nil
+    }
+
     /// The refusal of a start now, whatever the servers are. Nil if there is none. The parameters are those of `decidePlacement`.
     package func refusalOfStart(
         of machine: VirtualMachine, without: [ServerID], memory: Mebibytes?, virtualCPUs: Int?

@@ -89,6 +89,7 @@ export class MemoryBar extends Component {
  */
 export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord = "best" }) {
   return html`
+    ${explanation.cure && html`<p class="note">No server is suitable. ${explanation.cure}</p>`}
     <ol class="placement">
       ${explanation.servers.map((entry) => {
         const isChosen = entry.server === explanation.chosen;

@@ -19,12 +19,14 @@ package protocol ConsolePort: Sendable {
 
 /// The machines whose console logs a server keeps or deletes.
 package struct ConsoleLogReview: Hashable, Sendable {
+    package let pool: PoolID
     /// The names of the machines that are placed on the server. Their logs stay.
     package let placed: Set<String>
-    /// The names of deleted machines, with the time of the newest deletion. A log that was written later belongs to another domain.
-    package let deleted: [String: PoolTime]
+    /// The deleted machines, with the time of the deletion. A log that was written later belongs to another domain.
+    package let deleted: [VirtualMachineID: PoolTime]
 
-    package init(placed: Set<String>, deleted: [String: PoolTime]) {
+    package init(pool: PoolID, placed: Set<String>, deleted: [VirtualMachineID: PoolTime]) {
+        self.pool = pool
         self.placed = placed
         self.deleted = deleted
     }

@@ -40,6 +40,33 @@ struct MigrationRouteTests {
         #expect(handed.server == "beta" && handed.migration == nil && handed.leftoversOn == ["alpha"])
     }
 
+    @Test("an explanation has advice if no server fits, but not for an imagined size")
+    func explains() async throws {
+        let scene = try await Scene()
+        _ = try await scene.createMachine()
+        let larger = try await scene.send("GET", "/v1/vms/web01/explain?memoryMiB=100000").document(ExplanationDocument.self)
+        for name in ["alpha", "beta"] { _ = try await scene.send("PUT", "/v1/servers/\(name)/maintenance") }
+        let hindered = try await scene.send("GET", "/v1/vms/web01/explain").document(ExplanationDocument.self)
+
+        #expect(larger.chosen == nil && larger.cure == nil)
+        #expect(hindered.cure == "A manager can end the maintenance: `ovm server maintenance off alpha`.")
+    }
+
+    @Test("the check has the advice of the refusal, and names a suitable server if the requested one is not")
+    func advises() async throws {
+        let (scene, _) = try await Self.running()
+        let free = try await scene.send("GET", "/v1/vms/web01/migration").document(MigrationCheckDocument.self)
+        let there = try await scene.send("GET", "/v1/vms/web01/migration?server=alpha").document(MigrationCheckDocument.self)
+        _ = try await scene.send("PUT", "/v1/servers/beta/maintenance")
+        let hindered = try await scene.send("GET", "/v1/vms/web01/migration").document(MigrationCheckDocument.self)
+        let refused = try await scene.send("POST", "/v1/vms/web01/migrate", #"{"server":"beta"}"#)
+
+        #expect(free.cure == nil)
+        #expect(there.cure == "Choose another server, for example beta.")
+        #expect(hindered.cure == "A manager can end the maintenance: `ovm server maintenance off beta`.")
+        #expect(refused.problem?.detail.hasSuffix("`ovm server maintenance off beta`.") == true, "\(refused.text)")
+    }
+
     @Test("a migration that is not possible is a conflict with each server's reason, and invalid requests are refused")
     func refuses() async throws {
         let (scene, _) = try await Self.running()

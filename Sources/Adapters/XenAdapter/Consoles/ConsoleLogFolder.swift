@@ -66,8 +66,8 @@ package struct ConsoleLogFolder: Sendable {
     /// Deletes the logs of deleted machines, and shortens those of the machines on this server.
     package func tidy(_ review: ConsoleLogReview) {
         Self.claiming.withLock { _ in
-            for claim in claims where !review.placed.contains(claim.name) {
-                guard let time = review.deleted[claim.name] else { continue }
+            for claim in claims where claim.pool == review.pool && !review.placed.contains(claim.name) {
+                guard let time = review.deleted[claim.machine] else { continue }
                 let deletion = Int(time.milliseconds / 1_000) + Self.clockDifference
                 let files = files(ofDomainNamed: claim.name) + ["\(path)/\(claim.fileName)"]
                 if files.compactMap(Self.time).allSatisfy({ $0 <= deletion }) { delete(claim) }

@@ -224,6 +224,8 @@ package struct ExplanationDocument: Codable, Hashable, Sendable {
     package var chosen: String?
     /// The refusal of a start now, whatever the servers are. Absent if there is none.
     package var obstacle: String?
+    /// The advice if no server is chosen. Absent if there is an obstacle, or if the question changes the machine or the servers.
+    package var cure: String?
     /// All servers: first the candidates, best first, then the refused servers, ordered by name.
     package var servers: [ServerExplanationDocument]
 

@@ -39,6 +39,8 @@ package struct MigrationCheckDocument: Codable, Hashable, Sendable {
     package var isLive: Bool
     /// A sentence that says why the machine cannot migrate now, whatever the servers are; absent if it can.
     package var obstacle: String?
+    /// The advice if no server is chosen. Absent if there is an obstacle.
+    package var cure: String?
     /// All servers: first the possible targets, best first, then the other servers with the reasons against them.
     package var servers: [ServerExplanationDocument]
 

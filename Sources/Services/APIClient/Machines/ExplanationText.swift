@@ -9,7 +9,7 @@ package enum ExplanationText {
                 "\(obstacle) The table compares the servers for a later start of \(explanation.machine)."
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, because no server can run it."
-            table.note = "\(explanation.machine) \(verdict)"
+            table.note = "\(explanation.machine) \(verdict)" + (explanation.cure.map { " \($0)" } ?? "")
         }
         return table
     }
@@ -35,7 +35,11 @@ package enum ExplanationText {
 
     private static func verdict(of check: MigrationCheckDocument) -> String {
         if let obstacle = check.obstacle { return "\(check.machine) cannot migrate now. \(obstacle)" }
-        guard let chosen = check.chosen else { return "\(check.machine) cannot migrate, because no other server can run it." }
+        guard let chosen = check.chosen else {
+            // A suitable server is not chosen only if the operator has asked for another one.
+            let cause = check.servers.contains { $0.refusal == nil } ? " to the requested server." : ", because no other server can run it."
+            return "\(check.machine) cannot migrate\(cause)" + (check.cure.map { " \($0)" } ?? "")
+        }
         return """
             \(check.machine) can migrate from \(check.from) to \(chosen)\
             \(check.isLive ? " while it runs" : ". It will be paused for the whole migration").

@@ -17,6 +17,9 @@ extension PoolAPI {
             var explanation = ExplanationDocument(machine, decision)
             explanation.obstacle =
                 state.refusalOfStart(of: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)?.message
+            // Advice for an imagined size or pool would change the real machine without need.
+            let isReal = without.isEmpty && memory == nil && virtualCPUs == nil
+            if isReal, explanation.obstacle == nil { explanation.cure = state.cure(of: decision, for: machine) }
             return explanation
         }
     }

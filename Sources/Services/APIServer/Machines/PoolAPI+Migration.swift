@@ -30,11 +30,13 @@ extension PoolAPI {
                         """))
             }
             let explanation = ExplanationDocument(machine, outlook.decision)
-            return MigrationCheckDocument(
+            var check = MigrationCheckDocument(
                 machine: machine.name.text, from: state.name(of: placement.server), chosen: explanation.chosen, isLive: outlook.isLive,
                 obstacle: state.allowedOperations(of: machine).contains(.migrate)
                     ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
                 servers: explanation.servers)
+            if check.obstacle == nil { check.cure = state.cure(of: outlook.decision, for: machine) }
+            return check
         }
     }
 }

@@ -190,10 +190,12 @@ extension OpenAPIDocument {
             "The target of a migration (default: the best server), and the bandwidth limit in MiB per second (default: none).",
             [.optional("server", .form(.serverName)), .optional("bandwidthMiB", .whole(1...MigrationWish.mostBandwidth))]),
         OpenAPIObject(
-            "MigrationCheck", "Whether a virtual machine can migrate. `obstacle`: why it cannot migrate now to any server.",
+            "MigrationCheck",
+            "Whether a virtual machine can migrate. `obstacle`: why it cannot migrate now to any server. `cure`: what to do if no server "
+                + "is chosen.",
             [
                 Property("machine", .text), Property("from", .text), .optional("chosen", .text), Property("isLive", .boolean),
-                .optional("obstacle", .text), Property("servers", .list(.named("ServerExplanation"))),
+                .optional("obstacle", .text), .optional("cure", .text), Property("servers", .list(.named("ServerExplanation"))),
             ]),
         OpenAPIObject(
             "Image", "The memory image of a suspended virtual machine. Without `sharedRoot` it is on the server's own disk.",
@@ -225,9 +227,9 @@ extension OpenAPIDocument {
         OpenAPIObject(
             "Explanation",
             "The server on which a virtual machine would start, and all servers with their scores or refusals. `obstacle`: why it cannot "
-                + "start now on any server, for example because it runs.",
+                + "start now on any server, for example because it runs. `cure`: what to do if no server is chosen.",
             [
-                Property("machine", .text), .optional("chosen", .text), .optional("obstacle", .text),
+                Property("machine", .text), .optional("chosen", .text), .optional("obstacle", .text), .optional("cure", .text),
                 Property("servers", .list(.named("ServerExplanation"))),
             ]),
         OpenAPIObject("Tag", "A tag of a virtual machine.", [Property("key", .text), Property("value", .text)]),

@@ -28,10 +28,10 @@ package struct ConsoleLogKeeping: Sendable {
     package func tidy() async {
         let server = server
         let read = await pool.read(.stale) { state, _ in
-            ConsoleLogReview(
-                placed: Set(state.machines(on: server).compactMap { state.machines[$0]?.name.text }), deleted: state.machineDeletions)
+            let placed = Set(state.machines(on: server).compactMap { state.machines[$0]?.name.text })
+            return state.pool.map { ConsoleLogReview(pool: $0.id, placed: placed, deleted: state.machineDeletions) }
         }
-        guard case .value(let review, _) = read else { return }
+        guard case .value(let review?, _) = read else { return }
         await consoles.tidyConsoleLogs(review)
     }
 }
