@@ -29,7 +29,7 @@ package struct ConsoleLogKeeping: Sendable {
         let server = server
         let read = await pool.read(.stale) { state, _ in
             let placed = Set(state.machines(on: server).compactMap { state.machines[$0]?.name.text })
-            return state.pool.map { ConsoleLogReview(pool: $0.id, placed: placed, deleted: state.machineDeletions) }
+            return state.pool.map { ConsoleLogReview(pool: $0.pool, placed: placed, deleted: state.machineDeletions) }
         }
         guard case .value(let review?, _) = read else { return }
         await consoles.tidyConsoleLogs(review)
