@@ -71,7 +71,7 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         silence = 0
         let frame = unwrapInboundIn(data)
         guard (frame.maskKey != nil) == (end == .server) else {
-            return refuse(.protocolError, "The console connection received a WebSocket frame with a wrong mask.", context)
+            return refuse(.protocolError, "The console connection received invalid data (wrong WebSocket masking).", context)
         }
         guard !frame.rsv1, !frame.rsv2, !frame.rsv3 else {
             return refuse(.protocolError, "The console connection received a WebSocket frame with reserved bits.", context)

@@ -29,7 +29,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .keyMismatch:
             "The private key does not belong to the certificate. Restore the right key, or request a new certificate."
         case .signatureRefused(let queue):
-            "The signing request was altered, or signed with the wrong key\(queue.clause). Create a new request, and send it unchanged."
+            "The signature of the signing request is invalid\(queue.clause). Create a new request, and send it unchanged."
         case .chainRefused(.notVerified(_, _, let reason)):
             "The certificate could not be verified (\(reason)). Check this computer's clock, and that this pool issued the certificate."
         case .chainRefused(.wrongRole(let identity)):
@@ -39,7 +39,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .nameRefused(let name):
             """
             The name \(name.debugDescription) is neither an IP address nor a valid DNS name (letters, digits, hyphens and dots). \
-            Set the address at which clients reach this server with `--query HOST:PORT`.
+            To use another address for this server, add `--query HOST:PORT`.
             """
         case .keyFileUnsafe(let path, let reason):
             """

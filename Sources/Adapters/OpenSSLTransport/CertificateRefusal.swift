@@ -53,8 +53,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             "The other side presented an operator's certificate (\(identity)) instead of a server certificate."
         case .otherKey:
             """
-            The TLS key at this address has changed. If the server has left or rejoined the pool, use another server's address. \
-            If it has done neither, somebody may be intercepting the connection.
+            The TLS key at this address has changed. Somebody may be intercepting the connection. A new key is normal only if the server \
+            was removed from the pool or has joined again. In that case, use another server's address.
             """
         case .unknownServer(let identity):
             """
@@ -63,9 +63,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .authorityNotPresented:
             """
-            The server did not present the certificate authority that is named in the join token. \
-            If the pool has replaced its certificate authority, run `ovm pool token create` on a server of the pool for a new token. \
-            Otherwise somebody may be intercepting the connection.
+            The server's certificate authority does not match the join token. The token may be outdated, or somebody may be intercepting \
+            the connection. Create a new token on a server of the pool: `ovm pool token create`.
             """
         case .untrustedWebsite(let reason):
             "The TLS certificate is not trusted (\(reason))."

@@ -38,13 +38,13 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .alertReceived(let alert):
             "The other side ended the connection (\(alert)). Look for the cause in its log."
         case .handshakeFailed(let queue):
-            "The TLS handshake failed\(queue.clause). Check that the port is right and that both sides use the same TLS version."
+            "The TLS handshake failed\(queue.clause). Check that the client uses the right port and the same TLS version as the server."
         case .handshakeTimedOut(let time):
             "The other side did not finish the TLS handshake within \(time). Check the network and the agent on the other side."
         case .closedDuringHandshake:
             "The other side closed the connection during the TLS handshake. Look for the cause in its log."
         case .truncated:
-            "The other side disconnected unexpectedly. Check that it is still running."
+            "The connection was closed unexpectedly."
         case .protocolViolated(let queue):
             "Invalid TLS data arrived\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
         case .tooMuchBuffered(let limit):

@@ -132,7 +132,9 @@ package struct DataDirectory: Hashable, Sendable {
         }
         guard status.st_uid == geteuid() else { throw .notOwned(path: file) }
         guard status.st_mode & 0o077 == 0 else { throw .notPrivate(path: file, mode: status.st_mode) }
-        guard Int(status.st_size) <= limit else { throw .refused(operation: "read", path: file, reason: "it has more than \(limit) bytes") }
+        guard Int(status.st_size) <= limit else {
+            throw .refused(operation: "read", path: file, reason: "the file is larger than \(limit) bytes")
+        }
         var bytes = [UInt8](repeating: 0, count: Int(status.st_size))
         let count = bytes.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
         guard count >= 0 else { throw .system(operation: "read", path: file, code: errno) }

@@ -27,7 +27,7 @@ package enum ListeningObstacle: Hashable, Sendable {
         switch self {
         case .unknownHost(let reason): "the host name cannot be resolved here (\(reason))"
         case .portTaken: "the port is already in use"
-        case .portForbidden: "this user is not allowed to use the port"
+        case .portForbidden: "only root may use that port"
         case .foreignAddress: "the address does not belong to this server"
         case .refused(let reason): "the system refused the address (\(reason))"
         }

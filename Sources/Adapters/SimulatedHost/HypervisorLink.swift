@@ -49,7 +49,7 @@ final class HypervisorLink {
 
     /// Sends a request as soon as there is a connection. If the caller fails the promise earlier, the request is dropped.
     func ask(_ call: HostCall, _ promise: EventLoopPromise<HostReply>) {
-        if case .closed = state { return promise.fail(LinkFailure.withheld(reason: "the agent has closed the connection")) }
+        if case .closed = state { return promise.fail(LinkFailure.withheld(reason: "the connection is already closed")) }
         guard pending.count < SimulatedHostLimits.outstandingRequests - 1 else {
             return promise.fail(LinkFailure.withheld(reason: "\(pending.count) earlier requests are still unanswered"))
         }

@@ -46,11 +46,11 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .noSuchDisk(let path): "The disk \(path) is outside the folders that this server allows for disks."
         case .tooManyDomains: "The host already has \(SimulatedHostLimits.domains) domains, which is its limit."
         case .stillBuilding(let number): "Domain \(number) is still being built."
-        case .notPaused(let number): "Domain \(number) was not paused in the first place."
+        case .notPaused(let number): "Domain \(number) cannot be unpaused, because it is not paused."
         case .notRunning(let number): "Domain \(number) is not running."
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."
-        case .aboveMaximum(let number): "The request asks for more memory or more virtual CPUs than domain \(number) allows."
+        case .aboveMaximum(let number): "The new size exceeds the `maxmem` or `maxvcpus` of the machine (domain \(number))."
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):

@@ -62,7 +62,7 @@ struct TravellingDocument: Codable, Hashable, Sendable {
             nanoseconds >= 0
         else { throw DocumentFault("the data is damaged") }
         let end = endAsked.map { DomainEnd(rawValue: $0) }
-        if case .some(nil) = end { throw DocumentFault("the field `endAsked` has an unknown value") }
+        if case .some(nil) = end { throw DocumentFault("the data is damaged") }
         return TravellingDomain(
             name: name, uuid: uuid, memory: Mebibytes(memory), virtualCPUs: virtualCPUs, disks: disks, interfaces: interfaces,
             hasRun: .nanoseconds(nanoseconds), endAsked: end ?? nil)

@@ -22,7 +22,7 @@ enum StorageStop: Error, Hashable, Sendable {
     /// The system refused a call.
     ///
     /// - Parameters:
-    ///   - action: the refused action, as in "The system refused to …".
+    ///   - action: the refused action, as in "The agent cannot …".
     ///   - code: the value of `errno`.
     static func system(_ action: String, _ code: Int32) -> StorageStop {
         switch code {
@@ -35,13 +35,13 @@ enum StorageStop: Error, Hashable, Sendable {
                 repository's path to `ReadWritePaths=` in ovm-agent.service.
                 """)
         case ENOMEM, EMFILE, ENFILE:
-            .other("The system refused to \(action): \(SystemText.error(code)). Try again when the server is less busy.")
+            .other("The agent cannot \(action): \(SystemText.error(code)). Try again when the server is less busy.")
         case EACCES, EPERM:
-            .other("The system refused to \(action): \(SystemText.error(code)). Check the permissions of the storage, then try again.")
+            .other("The agent cannot \(action): \(SystemText.error(code)). Check the permissions of the storage, then try again.")
         case EFBIG:
-            .other("The system refused to \(action): \(SystemText.error(code)). Use a repository whose file system allows larger files.")
+            .other("The agent cannot \(action): \(SystemText.error(code)). Use a repository whose file system allows larger files.")
         default:
-            .other("The system refused to \(action): \(SystemText.error(code)). Check the storage, then try again.")
+            .other("The agent cannot \(action): \(SystemText.error(code)). Check the storage, then try again.")
         }
     }
 }

@@ -152,7 +152,7 @@ extension StorageStop {
     var failure: VolumeError {
         switch self {
         case .failed(let failure): failure
-        case .cancelled: VolumeError(.other, "The operation was cancelled. Start it again if you still need it.")
+        case .cancelled: VolumeError(.other, "The task was cancelled.")
         }
     }
 }

@@ -66,7 +66,7 @@ package enum PeerFrameCoding {
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
-            throw WireError("This server cannot forward data from a newer version of ovm. Update ovm on this server.")
+            throw WireError("Its content was written by a newer version of ovm. Update ovm on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }
@@ -92,7 +92,7 @@ package enum PeerFrameCoding {
         do {
             wire = try WirePeerFrame(serializedBytes: bytes, options: decodingOptions)
         } catch {
-            throw WireError("The received message is damaged, or does not come from an agent.")
+            throw WireError("The message is not in ovm's format.")
         }
         do throws(WireError) {
             if wire.holdsUnknownFields { throw .unknownField }

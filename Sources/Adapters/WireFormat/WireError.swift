@@ -11,11 +11,11 @@ package struct WireError: Error, Hashable, Sendable {
     }
 
     static func unknown(_ what: String) -> WireError {
-        WireError("The field \(what) has a value that this agent does not know.", isNewer: true)
+        WireError("The value of the field `\(what)` is unknown to this version of ovm.", isNewer: true)
     }
-    static var unknownField: WireError { WireError("The data has a field that this agent does not know.", isNewer: true) }
-    static func missing(_ what: String) -> WireError { WireError("The field \(what) is missing.") }
-    static func outOfRange(_ what: String) -> WireError { WireError("The value of the field \(what) is out of range.") }
+    static var unknownField: WireError { WireError("One field is unknown to this version of ovm.", isNewer: true) }
+    static func missing(_ what: String) -> WireError { WireError("The field `\(what)` is missing.") }
+    static func outOfRange(_ what: String) -> WireError { WireError("The value of the field `\(what)` is out of range.") }
 }
 
 /// The versions of stored and sent data. They only grow.

@@ -35,7 +35,7 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         } catch let error as WireError where error.isNewer {
             throw PoolStateDecodingError(
                 message: """
-                    The snapshot of the pool's state was written by a newer agent. \(error.message) \
+                    The copy of the pool's state was written by a newer agent. \(error.message) \
                     Install the newest agent version on this server, then start the agent again.
                     """)
         } catch let error as WireError {
@@ -43,11 +43,11 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         } catch let error as PoolStateRestoringError {
             throw refusal(error.message)
         } catch {
-            throw refusal("The data has an unknown format.")
+            throw refusal("It cannot be decoded.")
         }
     }
 
     private func refusal(_ cause: String) -> PoolStateDecodingError {
-        PoolStateDecodingError(message: "The snapshot of the pool's state is damaged. \(cause)", isDamaged: true)
+        PoolStateDecodingError(message: "The copy of the pool's state is damaged. \(cause)", isDamaged: true)
     }
 }

@@ -83,7 +83,7 @@ extension Agent {
         let name = serverName(identity.server)
         halt(
             """
-            The pool data on this server (\(name)) differs from the data on the majority of the voting servers (\(names)), at log entry \
+            This server (\(name)) has different pool data than most voting servers (\(names)). The difference was found at log entry \
             \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server, and join \
             \(name) again with an empty data directory (`ovm pool join`).
             """, &effects)
@@ -96,8 +96,8 @@ extension Agent {
                 .notice(
                     .error,
                     """
-                    The pool data on server \(name) differs from the data on this server, at log entry \(index). Check whether the agent \
-                    on \(name) has stopped. If so, `journalctl -u ovm-agent` on \(name) shows the repair steps.
+                    Server \(name) has different pool data than this server, at log entry \(index). An agent stops itself if its data is \
+                    wrong. Run `journalctl -u ovm-agent` on \(name), and look for repair steps.
                     """))
         }
     }

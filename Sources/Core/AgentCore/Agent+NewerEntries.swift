@@ -36,8 +36,8 @@ extension Agent {
             .notice(
                 .error,
                 """
-                This agent may exit soon, because it is too old to read log entry \(entry.index) from server \(serverName(sender)). \
-                \(entry.cause) Install the newest agent version on this server.
+                This agent cannot read log entry \(entry.index) from server \(serverName(sender)). \(entry.cause) Install the newest agent \
+                version on this server, or the agent may exit soon.
                 """))
     }
 

@@ -82,10 +82,10 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check \
-                the network between the servers. If the network works, run `ovm server ls` on another server. \
-                Continue only if the list shows a master. On that other server, run `ovm server remove \(name)`. \
-                Then, on \(name), run `ovm pool join` with an empty data directory.
+                This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check the \
+                network between the servers. If the network works and `ovm server ls` on another server shows a master, \(name) must join \
+                the pool again. In that case, run `ovm server remove \(name)` on the master. Then run `ovm pool join` on \(name), with an \
+                empty data directory.
                 """))
     }
 

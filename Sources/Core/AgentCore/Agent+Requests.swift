@@ -111,7 +111,7 @@ extension Agent {
         }
         if entry.refusalOfSize != nil {
             // The sender checks the size too, before it forwards a command.
-            let cause = "A command from server \(serverName(sender)) was refused, because the command is too large."
+            let cause = "A request from server \(serverName(sender)) was refused, because the request is too large."
             effects.append(.notice(.warning, "\(cause) \(entry.excessOfSize) Report this as a bug in ovm."))
             return
         }

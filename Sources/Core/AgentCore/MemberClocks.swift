@@ -133,8 +133,8 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The clock of server \(serverName(server)) is \(entry.proposedAt.seconds(after: time)) s ahead of this server's clock. \
-                    The pool uses this server's time instead. Synchronize both clocks, for example with NTP.
+                    The clock of server \(serverName(server)) is \(entry.proposedAt.seconds(after: time)) s ahead of the master's clock. \
+                    The pool uses the master's time. Synchronize both clocks, for example with NTP.
                     """))
         }
         return entry.proposed(at: time)

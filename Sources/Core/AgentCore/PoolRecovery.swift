@@ -33,7 +33,10 @@ package struct PoolRecovery: Sendable {
         var base = PoolState()
         if let snapshot = stored.snapshot {
             do throws(PoolStateDecodingError) { base = try decoder.decode(snapshot.data) } catch {
-                throw .unreadable(error.message + (error.isDamaged ? " Run `ovm pool recover` on another server that still works." : ""))
+                throw .unreadable(
+                    error.message
+                        + (error.isDamaged
+                            ? " This server cannot recover the pool. Run `ovm pool recover` on another surviving server." : ""))
             }
         }
         let state = base.preview(of: stored.entries)

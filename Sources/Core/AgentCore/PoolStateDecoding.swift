@@ -13,7 +13,7 @@ extension PoolStateDecoding {
         do {
             let state = try decode(snapshot.data)
             return state.appliedIndex == snapshot.index
-                ? nil : "The copy ends at log entry \(state.appliedIndex), but the sender announced entry \(snapshot.index)."
+                ? nil : "The data should end at log entry \(snapshot.index), but ends at entry \(state.appliedIndex)."
         } catch {
             return error.message
         }
@@ -35,8 +35,7 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
     var ofStoredSnapshot: PoolStateDecodingError {
         guard isDamaged else { return self }
         let advice = """
-            The damaged copy is on this server. If the pool has other servers, remove this server, then join it again with a new data \
-            directory.
+            If the pool has other servers, remove the local server from the pool. Then join it again with a new data directory.
             """
         return PoolStateDecodingError(message: "\(message) \(advice)")
     }

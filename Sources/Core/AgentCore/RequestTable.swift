@@ -83,7 +83,7 @@ struct RequestTable: Sendable {
     private static func answer(_ outcome: CommandOutcome, at index: LogIndex) -> WriteAnswer {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
         return .unknown(
-            cause: "a second agent is using this server's name. If a clone of this server is running, switch the clone off first")
+            cause: "two agents use the same server name, perhaps because a server was cloned. Switch any clone off")
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

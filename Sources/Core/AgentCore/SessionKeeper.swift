@@ -61,9 +61,9 @@ extension Agent {
         if server.storage != identity.storage {
             halt(
                 """
-                This server (\(server.name)) is not using the data directory with which it joined the pool. \
-                On another server, run `ovm server remove \(server.name)`. \
-                Then, on \(server.name), run `ovm pool join` with an empty data directory.
+                This server (\(server.name)) joined the pool with a different data directory. If that directory is lost, go to another \
+                server and run `ovm server remove \(server.name)`. Then, on \(server.name), run `ovm pool join` with an empty data \
+                directory.
                 """, &effects)
             return false
         }
@@ -126,9 +126,8 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The service \(restorer.name) is enabled on this server. \
-                    If it stays enabled, this server will be blocked when its agent next starts or reconnects. \
-                    Disable the service now: `\(command)`.
+                    The service \(restorer.name) is enabled on this server. It could start virtual machines outside the pool's control. So \
+                    the pool will block this server when its agent next connects. Disable the service now: `\(command)`.
                     """))
         }
     }

@@ -93,7 +93,8 @@ struct StorageReconciler: Sendable {
         guard !works.contains(where: { $0.key.job == job.id && $0.value.result == nil }) else { return }
         let attempt = job.presentAttempt
         guard let operation = state.operation(of: job) else {
-            let cause = "The repository or the source image was deleted in the meantime. To see the deletion, run `ovm event ls`."
+            let cause =
+                "The task cannot continue, because its repository or its source image was deleted. `ovm event ls` shows the deletion."
             works[attempt] = Work(phase: .other, isUpload: false, progressedAt: pass.now, result: .failed(cause: cause))
             return
         }

@@ -69,8 +69,7 @@ extension Agent {
             let server = serverName(identity.server)
             let copy = "domain \(stray.domain) (\(name)) on server \(server)"
             let twice = """
-                \(subject) may be running twice, and both copies may write to the same disks. \
-                The copy outside the pool's control is \(copy).
+                \(subject) may be running twice, which can corrupt its disks. It was also started outside the pool's control, as \(copy).
                 """
             let outside = """
                 \(subject) runs outside the pool's control, as \(copy). The pool will not start the machine while that domain exists.

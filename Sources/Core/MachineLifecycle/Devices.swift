@@ -47,8 +47,8 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) is not HVM, so its CD cannot be changed while the machine runs. Stop the machine first \
-            (`ovm vm stop \(name)`). Or leave it running, detach drive \(operation.device), and attach a new drive.
+            Virtual machine \(name) is not HVM, so its CD cannot be changed while the machine runs. Either stop the machine (`ovm vm stop \
+            \(name)`), or detach drive \(operation.device) and attach a new drive with the CD.
             """)
     }
 
@@ -62,7 +62,7 @@ extension VirtualMachine {
         guard let attempt = attempts[.changeDevice], attempt.task == task, attempt.result == .done, let task else {
             return once(
                 .changeDevice(domain: domain.domain, change.operation, releasedPaths: agent.releasedPaths), attempts,
-                otherwise: "The hypervisor did not report a result.")
+                otherwise: "The hypervisor did not report whether the device was changed.")
         }
         return .report(.deviceChanged(task))
     }

@@ -139,7 +139,7 @@ extension VirtualMachine {
         guard isDumpAwaited else { return NextStep(isAbandoning: true) }
         let limit = agent.limits.dumpPatience(of: reserved.memory)
         guard agent.now - attempt.began >= limit else { return .wait }
-        return .report(.dumped(.failed(cause: "The dump was not complete after \(limit.components.seconds) s, and was stopped.")))
+        return .report(.dumped(.failed(cause: "The dump exceeded the time limit of \(limit.components.seconds) s.")))
     }
 }
 

@@ -168,13 +168,14 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                Server \(name) cannot reconnect, because `ovm pool recover` has locked it out. Make sure that \(name) is switched off. \
-                Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. Afterwards, the server can join again with an \
-                empty data directory.
+                The pool was rebuilt without server \(name) (`ovm pool recover`). Make sure that \(name) is switched off. Then run `ovm \
+                server declare-dead \(name)` and `ovm server remove \(name)`. Afterwards, \(name) can join again with an empty data \
+                directory.
                 """
         }
         let start = "Start the agent of server \(name) (`systemctl start ovm-agent`)"
-        return hasMaster ? "\(start), or switch that server off and run `ovm server declare-dead \(name)`." : "\(start)."
+        return hasMaster
+            ? "\(start). If \(name) cannot be repaired soon, switch it off and run `ovm server declare-dead \(name)`." : "\(start)."
     }
 
     /// `cureOfSilence` for a text that has not mentioned the silence yet.

@@ -127,8 +127,8 @@ extension VirtualMachine {
         case .stop, .reboot: return insist(on: .unpause(domain: domain.domain), attempts, agent)
         case .unpause: return nextUnpauseStep(domain, attempts)
         case .start, .pause: return .report(.paused)
-        case .suspend: return failed("A paused virtual machine cannot be suspended. Unpause it first.")
-        case .migrate: return failed("A paused virtual machine cannot migrate. Unpause it first.")
+        case .suspend: return failed("The guest was already paused. Unpause it, then suspend it.")
+        case .migrate: return failed("The guest was already paused. Unpause it, then migrate it.")
         case .resize: return nextStepOfPausedResize(domain, attempts)
         case .changeDevice: return nextStepOfPausedDevice(attempts)
         case nil: return .wait

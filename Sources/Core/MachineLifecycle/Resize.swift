@@ -18,7 +18,7 @@ extension VirtualMachine {
         step.machine.placement?.formerSize = nil
         if case .resize? = placement?.order?.action {
             step.endTask(
-                .done, cause: "The virtual machine has \(requirements.memory) of memory and \(requirements.virtualCPUs) virtual CPUs.")
+                .done, cause: "The virtual machine now has \(requirements.memory) of memory and \(requirements.virtualCPUs) virtual CPUs.")
         }
         return step
     }

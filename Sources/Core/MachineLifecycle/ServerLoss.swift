@@ -19,8 +19,8 @@ extension VirtualMachine {
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
             cause: """
-                Server \(step.server.name) became unreachable during the \(order.action.noun), so the result is unknown. \
-                \(step.server.cureOfInterruption)
+                Server \(step.server.name) became unreachable during the \(order.action.noun) of the virtual machine, so the result is \
+                unknown. \(step.server.cureOfInterruption)
                 """)
         return step
     }
@@ -29,7 +29,7 @@ extension VirtualMachine {
     package func serverHeard(_ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let order = placement?.order, order.task != nil || order.isWaiting else { return step }
-        let cause = "Server \(step.server.name) is carrying out the requested \(order.action.noun)."
+        let cause = "Server \(step.server.name) is carrying out the \(order.action.noun) of the virtual machine."
         step.proceed(cause: cause)
         guard order.isWaiting else { return step }
         step.machine.placement?.order?.isWaiting = false
@@ -54,7 +54,7 @@ extension VirtualMachine {
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
         let loss =
             placement.image == nil
-            ? "" : " The machine was being resumed and has lost its saved memory. The next start will boot the guest from its disks."
+            ? "" : " The guest's saved memory is lost, because a resume was under way. The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step
     }

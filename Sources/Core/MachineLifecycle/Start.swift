@@ -39,7 +39,7 @@ extension VirtualMachine {
         }
         guard server.isHeard else { return step }
         if former.end != nil || step.machine.placement?.order?.status != nil {
-            if wasUnknown { step.explain("Its status was Unknown while server \(server.name) was unreachable.") }
+            if wasUnknown { step.explain("Server \(server.name) is reachable again, so the machine's status is no longer Unknown.") }
         } else if wasUnknown {
             let state = isPaused ? "The guest is paused there." : "The virtual machine kept running."
             step.explain("Server \(server.name) is reachable again. \(state)")
@@ -96,13 +96,16 @@ extension VirtualMachine {
             // An order without a task is a cancelled start.
             return (
                 .requested,
-                task == nil ? "The start was cancelled. The virtual machine is not running." : MachineStopReason.requested.sentence
+                task == nil ? "The start was cancelled." : MachineStopReason.requested.sentence
             )
         case .suspend(_, isWhole: true): return (.requested, "The guest's memory was saved.")
         default: break
         }
         if let failure = attempts[.unsuspend]?.failure {
-            return (.vanished, "After a failed suspend or migration, the guest no longer runs. \(failure)")
+            return (
+                .vanished,
+                "The guest no longer runs. A suspend or migration failed, and the guest could not continue afterwards. \(failure)"
+            )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The virtual machine was stopped for a reboot.") }
         if let end = placement.end {

@@ -18,7 +18,7 @@ extension VirtualMachine {
         case .deletingImage(_, let present): return (step, present)
         case .suspended(let image):
             guard manner == .destroy else { throw refusalOfImage("stopped") }
-            step.begin(task, .stop, cause: "The memory image is being discarded.")
+            step.begin(task, .stop, cause: "The saved memory of the suspended virtual machine is being deleted.")
             step.discard(image, task)
         case .placed(let placement):
             if placement.isImageNeeded, manner != .destroy { throw refusalOfImage("stopped") }
@@ -52,8 +52,8 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        let file = "the memory image"
-        step.forget(image, failure.map { "Server \(name) could not delete \(file). \($0)" } ?? "Server \(name) has deleted \(file).")
+        let remains = failure.map { "Its memory image is now useless but remains on server \(name). \($0)" }
+        step.forget(image, remains ?? "Server \(name) has deleted the memory image.")
         return step
     }
 
@@ -64,7 +64,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forget(
-            image, "The memory image was not deleted. Server \(servers[image.server].name) was supposed to delete it, but \(event).")
+            image, "Its memory image is now useless but was not deleted, because server \(servers[image.server].name) \(event).")
         return step
     }
 
@@ -101,15 +101,15 @@ extension MachineStep {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
         guard server.isHeard else {
-            return forget(image, "The memory image was not deleted. Server \(server.name) was supposed to delete it, but is unreachable.")
+            return forget(image, "Its memory image is now useless but was not deleted, because server \(server.name) is unreachable.")
         }
-        explain("The machine was suspended and is now being stopped, so server \(server.name) is deleting its saved memory.")
+        explain("Server \(server.name) is deleting the memory that was saved when the machine was suspended.")
     }
 
     fileprivate mutating func forget(_ image: SuspendedImage, _ rest: String) {
-        endTask(.done, cause: "The virtual machine was stopped, and can no longer be resumed. \(rest)")
+        endTask(.done, cause: "The suspended virtual machine was stopped. \(rest)")
         machine.phase = .off(.stopped)
-        explain("The virtual machine was stopped, and can no longer be resumed. \(rest)", isNoted: false)
+        explain("The suspended virtual machine was stopped. \(rest)", isNoted: false)
         note(
             .machineImageDiscarded,
             """

@@ -144,7 +144,7 @@ extension PlacementRefusal {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
-                return "Choose another disk for \(machine), or ask an administrator to free this disk."
+                return "Choose another disk for \(machine), or ask an administrator to detach the disk from the other machine."
             }
             guard !holder.isSuspended else {
                 return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
@@ -184,7 +184,8 @@ extension PlacementRefusal {
         guard !StoragePath.isBelow(path, "/dev") else {
             return
                 """
-                If the disk is on a SAN, connect each server to that disk. To list a server's SAN disks, run `ovm server show SERVER`.
+                The pool accepts a SAN disk that is connected to several servers. To list a server's SAN disks, run `ovm server show \
+                SERVER`.
                 """
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path

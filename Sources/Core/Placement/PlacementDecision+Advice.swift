@@ -30,8 +30,8 @@ extension PlacementDecision {
         }
         let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
         // The other advice may discard the memory image. A suspended machine gets it only when all servers are allowed.
-        guard let cure, status != .suspended else { return "Let the pool try the other servers: \(allowAll)." }
-        return "\(cure) Or let the pool try the other servers: \(allowAll)."
+        guard let cure, status != .suspended else { return "To allow all servers, clear the list of preferred servers: \(allowAll)." }
+        return "\(cure) To allow all servers instead, clear the list of preferred servers: \(allowAll)."
     }
 }
 
@@ -99,8 +99,10 @@ extension PlacementRefusal {
                 """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
-        case .processorDiffers where isSuspended: return "Make a server with matching CPUs available, \(discard)"
-        case .processorDiffers, .hypervisorOlder: return "To move \(machine) anyway, stop it and start it again."
+        case .processorDiffers where isSuspended:
+            return "The machine needs a server with CPUs like those on which it was suspended. Add such a server, \(discard)"
+        case .processorDiffers, .hypervisorOlder:
+            return "Only a running machine has this restriction. After a stop, \(machine) can start on server \(server)."
         case .storageNotShared:
             return "To migrate \(machine), first replace that disk with a copy in a shared repository."
                 + " `ovm storage ls` lists the repositories."

@@ -177,9 +177,9 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The reason with its figures, as a text that follows a server's name.
     package var message: String {
         switch self {
-        case .seenOutside(let sighting): "is excluded, because \(sighting.words)"
+        case .seenOutside(let sighting): "is excluded like all servers, because \(sighting.words)"
         case .notPreferred: "is not a preferred server of this virtual machine"
-        case .leftOut: "is left out, to show what would happen without it"
+        case .leftOut: "is ignored, as you requested"
         case .inMaintenance: "is in maintenance"
         case .lost: "is unreachable"
         case .stopped: "is unavailable, because its agent is stopped"

@@ -96,8 +96,8 @@ package struct RuleConflict: Hashable, Sendable {
         let rule = rule.map { "the soft rule \"\($0)\"" } ?? "one of the soft placement rules"
         guard let machines, let partners else { return "does not satisfy \(rule)" }
         switch kind {
-        case .antiAffinity: return "does not satisfy \(rule), which asks for this virtual machine to stay apart from \(machines)"
-        case .affinity: return "does not satisfy \(rule), which asks for this virtual machine to run together with \(partners)"
+        case .antiAffinity: return "also hosts \(machines), which breaks \(rule)"
+        case .affinity: return "does not host \(partners), which breaks \(rule)"
         }
     }
 

@@ -56,7 +56,7 @@ extension VolumeDefect {
     /// The state of the volume, as a text that follows "that disk".
     var words: String {
         switch self {
-        case .unfinished: "is not complete yet"
+        case .unfinished: "is still being created"
         case .deleting: "is being deleted"
         case .copying: "is being copied"
         case .failed: "is in an error state"
@@ -66,7 +66,7 @@ extension VolumeDefect {
     /// The advice to an operator, with a working command.
     func cure(for volume: VolumeName) -> String {
         switch self {
-        case .unfinished(let task): "Wait until the disk is complete: `ovm task watch \(task)`."
+        case .unfinished(let task): "Wait until the disk is ready: `ovm task watch \(task)`."
         case .copying(let task): "Wait until the copy is complete: `ovm task watch \(task)`."
         case .deleting: "Use another disk for the virtual machine. For details, run `ovm disk show \(volume)`."
         case .failed: "Use another disk for the virtual machine. `ovm disk show \(volume)` shows the error."

@@ -65,11 +65,10 @@ extension Server {
     package func refusal(ofHardware found: UniqueIdentifier?) -> String {
         func words(_ uuid: UniqueIdentifier?) -> String { uuid.map { "the UUID \($0)" } ?? "no UUID" }
         return """
-            The agent of server \(name) runs on the wrong computer. The mainboard of this computer has \(words(found)), but the \
-            mainboard of server \(name) has \(words(hardware)). \
-            If the system disk is a copy, do not use the copy. If the system disk was moved, put it back in the original computer. \
-            If the mainboard was replaced, remove the server with `ovm server remove \(name)`, then join it again with an empty data \
-            directory.
+            This computer is not the one that joined the pool as \(name). Its mainboard has \(words(found)), but the pool expects \
+            \(words(hardware)). If the system disk is a copy, stop the agent here. If the system disk was moved, put it back in the \
+            original computer. If the mainboard was replaced, remove the server with `ovm server remove \(name)`, then join it again with \
+            an empty data directory.
             """
     }
 

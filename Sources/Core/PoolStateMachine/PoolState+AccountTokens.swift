@@ -83,7 +83,7 @@ extension PoolState {
             try change(changed, .accountLoggedOut, "A login session of account \(account.name) has ended.", entry)
         } else {
             try change(
-                changed, .accountTokenRemoved, "The token with the number \(number) was removed from account \(account.name).", entry)
+                changed, .accountTokenRemoved, "Token \(number) of account \(account.name) was removed.", entry)
         }
     }
 

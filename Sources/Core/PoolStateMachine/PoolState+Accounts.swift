@@ -20,7 +20,7 @@ extension PoolState {
             throw Refused(
                 .accountNameTaken,
                 """
-                There is already an account named \(definition.name). Choose another name, or revoke that account first: \
+                There is already an account named \(definition.name). Choose another name, or delete that account first: \
                 `ovm account revoke \(definition.name)`.
                 """)
         }
@@ -108,7 +108,7 @@ extension PoolState {
             machine.owner = nil
             store(machine)
         }
-        note(entry, .account, account.name, .accountRevoked, "Account \(account.name) was revoked.")
+        note(entry, .account, account.name, .accountRevoked, "Account \(account.name) was revoked and no longer exists.")
         return .none
     }
 

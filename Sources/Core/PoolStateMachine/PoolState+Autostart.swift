@@ -50,12 +50,14 @@ extension PoolState {
             let server = directory[failure.server].name
             return "The pool will retry the start. At the last attempt, server \(server) reported: \"\(failure.cause)\""
         }
-        guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else { return "The virtual machine starts in a moment." }
+        guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else {
+            return "The pool will start the virtual machine in a moment."
+        }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
-            return "The virtual machine starts after the machines with start order \(earlier)."
+            return "The virtual machine waits until all machines with start order \(earlier) have started."
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
-        guard let first = missing.first, order > 0 else { return "The virtual machine starts in a moment." }
+        guard let first = missing.first, order > 0 else { return "The pool will start the virtual machine in a moment." }
         let absent = missing.count > 1 ? "\(missing.count) servers to return, including \(first)" : "server \(first) to return"
         return "The start is delayed briefly while the pool waits for \(absent)."
     }
@@ -92,7 +94,9 @@ extension PoolState {
             ? "no suitable server has room for more than \(room.memory) MiB" : "the largest server has only \(memory)"
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
-        return ("\(cause) The machine also has too many virtual CPUs.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)")
+        return (
+            "\(cause) There is also room for only \(room.virtualCPUs) virtual CPUs.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
+        )
     }
 
     /// Refuses a new machine that should start by itself, and never could.
@@ -100,7 +104,7 @@ extension PoolState {
         guard definition.startsWhenReady, let excess = excess(of: definition.requirements, preferring: preferred) else { return }
         throw Refused(
             .noServerFits,
-            "\(excess.cause) Use `\(excess.option)` or less. Or omit `--start` to create \(definition.name) without starting it.")
+            "\(excess.cause) Use at most `\(excess.option)`. To create \(definition.name) without starting it, omit `--start`.")
     }
 
     /// The reason why a disk keeps the machine from its start, wherever it is. Nil if all of its volumes are complete.
@@ -109,7 +113,7 @@ extension PoolState {
             switch volume.state {
             case .ready, .resizing: continue
             case .making(let task):
-                return "The virtual machine starts when its \(volume.mention) is complete. `ovm task watch \(task)` shows the progress."
+                return "The virtual machine starts when its \(volume.mention) is ready. `ovm task watch \(task)` shows the progress."
             case .deleting: return "\(volume.subject) of the virtual machine is being deleted."
             case .failed(let cause): return "\(volume.subject) of the virtual machine could not be created. \(cause)"
             }

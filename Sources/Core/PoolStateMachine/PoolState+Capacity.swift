@@ -29,7 +29,7 @@ extension PoolState {
         if let time = facts.slowWriteTime {
             let milliseconds = time.wholeNanoseconds / 1_000_000
             let duration = milliseconds < 10_000 ? "\(milliseconds) ms" : "\(milliseconds / 1_000) s"
-            consequence += " The disk that holds the agent's data directory is slow. A write takes \(duration)."
+            consequence += " Warning: a write to the agent's data directory takes \(duration), which is slow."
         }
         note(
             entry, .server, server.name.text, .serverFacts,

@@ -41,8 +41,8 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may use \(Self.list(foreign)) as a disk or choose these settings: \(Self.list(settings)). \
-                Ask an administrator to make this change.
+                Only an administrator may use \(Self.list(foreign)) as a disk. These settings also need an administrator: \
+                \(Self.list(settings)). Ask an administrator to make this change.
                 """)
         }
         let released = self.settings.releasedPaths
@@ -52,7 +52,11 @@ extension PoolState {
         } else if !repositories.isEmpty {
             cure = "Create a new disk with `ovm disk create`, or ask an administrator to make this change."
         } else {
-            cure = "Ask an administrator to make this change, or to allow the path for all users: `ovm pool set --release PATH`."
+            cure =
+                """
+                Ask an administrator to attach the disk. An administrator can also allow a folder for all users: `ovm pool set --release \
+                PATH`.
+                """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")
     }

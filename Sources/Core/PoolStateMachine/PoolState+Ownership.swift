@@ -74,12 +74,12 @@ extension PoolState {
         let used = usage(of: group.id, without: machine.id)
         func refusal(_ limit: String, _ used: String, _ needed: String, _ option: String, isTooLarge: Bool) -> Refused {
             let cure = isTooLarge ? "Make the machine smaller" : "Stop another virtual machine of the group"
+            let use = isTooLarge ? "Virtual" : "Its running virtual machines use \(used), and virtual"
             return Refused(
                 .quotaExceeded,
                 """
-                Group "\(group.name)" has a quota of \(limit). Its running virtual machines use \(used), and virtual machine \
-                \(machine.name) needs \(needed). \(cure), or ask an administrator for a larger quota: \
-                `ovm group set \(group.name) \(option)`.
+                Group "\(group.name)" has a quota of \(limit). \(use) machine \(machine.name) needs \(needed). \(cure), or ask an \
+                administrator for a larger quota: `ovm group set \(group.name) \(option)`.
                 """)
         }
         if let limit = group.quota.memory, new.memory > former?.memory ?? .zero, used.memory + new.memory > limit {

@@ -118,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) contains operating system files. `--release` would let users attach these files as disks. \
+                The folder \(folder) contains operating system files. Users must not be able to attach them as disks. \
                 Choose a folder that contains only disks.
                 """
             )
@@ -129,9 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The list of paths that users may use for disks is limited to \(PoolLimits.releasedPaths) entries. \
-                Replace several paths with \
-                their parent folder: `ovm pool set --release PARENT --unrelease PATH1 --unrelease PATH2`.
+                You can allow at most \(PoolLimits.releasedPaths) paths for the disks of users. To shorten the list, allow a parent folder \
+                (`--release`) and remove the paths inside it (`--unrelease`).
                 """)
         }
     }

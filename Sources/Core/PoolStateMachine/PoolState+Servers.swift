@@ -67,7 +67,7 @@ extension PoolState {
         server.death = nil
         server.boot = hello.boot
         server.run = hello.run
-        endMigrations(with: server, event: "was disconnected by an agent restart", wasBooted: wasBooted, entry)
+        endMigrations(with: server, event: "has restarted its agent", wasBooted: wasBooted, entry)
         let isBoundNow = server.hardware == nil && hello.hardware != nil
         server.hardware = server.hardware ?? hello.hardware
         server.facts = hello.facts
@@ -84,8 +84,8 @@ extension PoolState {
             note(
                 entry, .server, server.name.text, .serverHardwareBound,
                 """
-                Server \(server.name) is now tied to its hardware (UUID \(hardware)). The pool will not accept this server on any other \
-                hardware.
+                The pool has recorded the hardware UUID of server \(server.name) (\(hardware)). It will refuse any other computer that \
+                claims to be \(server.name).
                 """)
         }
         // A new boot proves that all domains of the former boot are gone.
@@ -126,13 +126,13 @@ extension PoolState {
         }
         let obstacle = PoolLimits.bounded(obstacle)
         guard server.isSessionOpen || server.obstacle != obstacle else { return .none }
-        if server.isSessionOpen { endMigrations(with: server, event: "was disconnected by an agent restart", wasBooted: false, entry) }
+        if server.isSessionOpen { endMigrations(with: server, event: "has restarted its agent", wasBooted: false, entry) }
         servers[id]?.isSessionOpen = false
         servers[id]?.obstacle = obstacle
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .sessionBlocked,
-            "The agent of server \(server.name) is blocked and cannot connect to the pool. \(obstacle)")
+            "The pool has blocked server \(server.name). \(obstacle)")
         moveJobs(from: id, entry)
         return .none
     }
@@ -352,7 +352,7 @@ extension PoolState {
                 throw Refused(.tokenUsed, "The join token was used by another server. \(advice)")
             }
             guard servers[server]?.isRemoved == false else {
-                throw Refused(.tokenUsed, "This server already used the join token before its removal from the pool. \(advice)")
+                throw Refused(.tokenUsed, "This server was removed from the pool, and cannot join again with its old token. \(advice)")
             }
             return .server(server)
         }

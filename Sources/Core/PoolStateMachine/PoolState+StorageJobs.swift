@@ -121,7 +121,7 @@ extension PoolState {
                 that have access.
                 """
         }
-        return "The task waits for a server with the role `utility`. `ovm server ls` lists the servers."
+        return "The task waits, because no server with the role `utility` is available. `ovm server ls` shows each server's status."
     }
 
     // MARK: Servers that come and go

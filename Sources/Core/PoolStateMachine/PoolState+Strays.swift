@@ -129,7 +129,7 @@ extension PoolState {
         machines.touch(stray.machine, at: appliedIndex)
         let end = """
             Domain \(stray.domain) on server \(server.name) has stopped. \
-            It was a copy of virtual machine \(machine.name) that ran outside the pool's control.
+            This domain ran virtual machine \(machine.name) outside the pool's control.
             """
         let result =
             machine.placement.map { "The machine is now only on server \(directory[$0.server].name), under the pool's control." }

@@ -70,8 +70,7 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    You cannot create \(definition.kind.nounWithArticle) from \(original.mention). \
-                    Copy it to a new \(original.kind.noun) instead.
+                    A copy of \(original.mention) must be \(original.kind.nounWithArticle), not \(definition.kind.nounWithArticle).
                     """)
         }
         let wanted = size ?? original.size
@@ -125,7 +124,7 @@ extension PoolState {
     private func check(_ url: String, _ entry: PoolEntry) throws(Refused) {
         guard role(of: entry.principal).map({ $0 >= .manager }) ?? false else {
             throw Refused(
-                .notAllowed, "Only a manager may download a file from a URL into the pool. Download the file yourself, then upload it.")
+                .notAllowed, "You need the role `manager` to import a file from a URL. Download the file to your computer, then upload it.")
         }
         let rest = url.hasPrefix("https://") ? url.dropFirst(8) : url.hasPrefix("http://") ? url.dropFirst(7) : ""
         let host = rest.prefix { $0 != "/" && $0 != "?" && $0 != "#" }

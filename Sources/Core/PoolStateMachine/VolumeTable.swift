@@ -96,7 +96,7 @@ package struct VolumeTable: Sendable {
         if byName != other.byName { return "The index of volume names is wrong." }
         if byPath != other.byPath { return "The index of volume paths is wrong." }
         if byRepository != other.byRepository { return "The index of the repositories' volumes is wrong." }
-        if reserved != other.reserved { return "The reserved space of the repositories does not add up." }
+        if reserved != other.reserved { return "The stored reservations of the repositories differ from the computed ones." }
         if byGroup != other.byGroup { return "The stored disk usage of a group differs from the computed usage." }
         if digest != other.digest { return "The stored digest of the volumes differs from the computed digest." }
         return nil

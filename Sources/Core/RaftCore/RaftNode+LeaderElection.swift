@@ -338,7 +338,7 @@ extension RaftNode {
     mutating func transferLeadership(to wanted: ServerID?) {
         guard role == .leader else { return }
         guard let target = wanted ?? bestSuccessor, target != id, configuration.voters.contains(target) else {
-            return effects.append(.notice("This server remains the master, because it found no voting server to hand the role over to."))
+            return effects.append(.notice("This server remains the master, because no other voting server can take over."))
         }
         if let current = leading.transfer, wanted == nil || current.target == target { return }
         beginTransfer(to: target, stepsDown: leading.transfer?.stepsDown ?? false)
@@ -387,9 +387,8 @@ extension RaftNode {
         guard role == .leader, let write = storage.oldestSequence, leading.noticedStall != write else { return }
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
-            return effects.append(
-                .notice(
-                    "The disk with this server's data directory hangs. No other server can take over as master. Check the disk."))
+            let fault = "This server cannot write to its data directory, because the disk does not respond. Check the disk."
+            return effects.append(.notice("\(fault) This server is the only voting server, so it remains the master."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

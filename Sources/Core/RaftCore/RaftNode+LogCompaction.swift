@@ -191,7 +191,7 @@ extension RaftNode {
             index: assembly.index, term: assembly.term, configuration: assembly.configuration, data: assembly.data)
         // The snapshot is checked before it replaces the log. Afterwards this server has nothing else to start from.
         if let refusal = refusalOfSnapshot(arrived) {
-            return effects.append(.peerNotice(sender, "sent a snapshot that this server cannot use. \(refusal)"))
+            return effects.append(.peerNotice(sender, "sent unusable pool data. \(refusal)"))
         }
         storage.stage(arrived, replacesLog: true, committed: commitIndex)
         log.reset(to: arrived.index, term: arrived.term)

@@ -301,7 +301,7 @@ extension RaftNode {
         }
         guard offset >= 0 else { return "it has snapshot data at a negative offset" }
         guard offset <= totalSize, count <= totalSize - offset else {
-            return "it has data beyond the end of a \(totalSize)-byte snapshot"
+            return "its data exceeds the announced size of \(totalSize) bytes"
         }
         return count > 0 || totalSize == 0 ? nil : "the snapshot data is missing"
     }

@@ -125,7 +125,7 @@ extension PoolAPI {
         switch request.query["consistency"] {
         case nil, "linearizable": return .linearizable
         case "stale": return .stale
-        case .some(let other): throw .badValue("consistency", other, expected: "linearizable or stale")
+        case .some(let other): throw .badField("consistency", other, expected: "`linearizable` or `stale`")
         }
     }
 

@@ -119,8 +119,8 @@ extension PoolAPI {
     /// The refusal for a successful write whose object no longer exists.
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "Your change succeeded (log index \(index)), but someone deleted the changed object afterwards.",
-            cure: "To see who deleted the object, send GET /v1/events?since=\(index).")
+            .gone, cause: "Your change succeeded (log index \(index)), but the item that you changed has been deleted since.",
+            cure: "To see who deleted it, send GET /v1/events?since=\(index).")
     }
 
     /// Returns the client's idempotency key with a digest of method, path and body; nil without a key.

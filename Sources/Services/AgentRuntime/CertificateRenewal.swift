@@ -80,7 +80,7 @@ package actor CertificateRenewal {
             switch error {
             // An agent has made this authority, so an operator cannot replace its parts.
             case .keyMismatch, .malformed, .unsupportedKey:
-                log.error("\(opening) Its certificate or private key is not valid. Report this as a bug in ovm.")
+                log.error("\(opening) The authority's certificate or private key is not valid. Report this as a bug in ovm.")
             default: log.error("\(opening) \(error.messageOfRetriedWrite) The agent tries again within a minute.")
             }
         }

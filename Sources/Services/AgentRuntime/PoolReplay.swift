@@ -90,7 +90,7 @@ package actor PoolReplay: PoolArchive {
                 state = try decoder.decode(snapshot.data)
             } catch {
                 return .failure(
-                    .unreadable(message: "This server's saved copy of the pool's state is damaged, or was written by a newer agent."))
+                    .unreadable(message: "The stored history is damaged, or was written by a newer agent."))
             }
         }
         guard state.appliedIndex == beginning.snapshot?.index ?? .zero, state.appliedIndex <= first else { return .failure(Self.broken) }

@@ -108,7 +108,7 @@ struct KnownProvider: Sendable {
             switch error.kind {
             case .temporary: throw .unavailable(cause: SentenceText.of(opening, cause: error.cause))
             case .untrusted:
-                let hint = "If a private certificate authority issued it, set `authorities` in sso.json to that authority's PEM file."
+                let hint = "A private certificate authority is trusted only if `authorities` in sso.json names its PEM file."
                 throw .unsuitable(cause: "\(opening). \(SentenceText.of(error.cause)) \(hint)")
             case .authoritiesUnreadable: throw .notConfigured(cause: SentenceText.of(error.cause))
             }

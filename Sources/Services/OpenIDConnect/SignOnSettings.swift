@@ -50,7 +50,7 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
     }
 
     init(_ bytes: [UInt8]) throws(SignOnFailure) {
-        guard let keys = JSONValue.object(in: bytes)?.keys else { throw Self.failure("the file is not a JSON object") }
+        guard let keys = JSONValue.object(in: bytes)?.keys else { throw Self.failure("it does not contain a JSON object") }
         let known = CodingKeys.allCases.map(\.rawValue)
         if let unknown = keys.filter({ !known.contains($0) }).min() {
             throw Self.failure("the setting `\(unknown.prefix(40))` is unknown. Check the spelling")
@@ -63,15 +63,15 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
             throw Self.failure("\(context.codingPath.first.map { "`\($0.stringValue)`" } ?? "a value") has the wrong type")
         } catch DecodingError.valueNotFound(_, let context) {
             let setting = context.codingPath.first.map { "the setting `\($0.stringValue)`" } ?? "a setting"
-            throw Self.failure("\(setting) must not contain `null`")
+            throw Self.failure("\(setting) has the JSON value `null`")
         } catch {
-            throw Self.failure("the file is not valid JSON")
+            throw Self.failure("it is not valid JSON")
         }
         if let fault { throw Self.failure(fault) }
     }
 
     private static func failure(_ fault: String) -> SignOnFailure {
-        .notConfigured(cause: "The file sso.json has an error. \(SentenceText.of(fault))")
+        .notConfigured(cause: "The server's sso.json cannot be used, because \(fault).")
     }
 
     /// The first error, as part of a sentence. Nil if there is none.
@@ -80,7 +80,7 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
         guard let address = WebAddress(issuer) else { return "`issuer` is not an HTTPS address" }
         guard !issuer.contains("?") else { return "`issuer` must not contain a question mark" }
         guard Self.isPlain(clientID) else { return "`clientID` must have 1 to \(Self.longestText) visible characters" }
-        if address.isEncrypted, let authorities, !authorities.hasPrefix("/") { return "`authorities` is not an absolute path" }
+        if address.isEncrypted, let authorities, !authorities.hasPrefix("/") { return "the setting `authorities` is not an absolute path" }
         guard (scopes ?? []).allSatisfy(Self.isPlain) else {
             return "each entry of `scopes` must be one word of 1 to \(Self.longestText) ASCII characters"
         }

@@ -45,7 +45,7 @@ extension PeerNetwork: TransferPort {
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             throw TransferFailure(
-                "Server \(peer.name) has the invalid address \(peer.address). Use HOST:PORT, with a port from 1 to 65535.")
+                "Server \(peer.name) has the invalid address \(peer.address). Report this as a bug in ovm.")
         }
         guard board.sending < configuration.limits.transfers else {
             throw TransferFailure(

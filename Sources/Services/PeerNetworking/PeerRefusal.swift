@@ -21,7 +21,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
     var message: String {
         switch self {
         case .closing: "this agent is stopping"
-        case .tooManyStrangers: "too many handshakes were unfinished, and this connection was the oldest"
+        case .tooManyStrangers: "the agent closed it, because too many connections were waiting for their handshake"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
         case .notAMember(let server): "the other side (server number \(server)) is not a current member of the pool"
@@ -31,13 +31,13 @@ enum PeerRefusal: Error, Hashable, Sendable {
             "server \(name) reports that `ovm pool recover` has locked this agent out of the pool"
         case .anotherGeneration(false, let name):
             """
-            the other side (server \(name)) is locked out of the pool, because an operator has run `ovm pool recover`. \
-            The agent's log on \(name) explains how to rejoin the pool
+            it came from server \(name), but the pool was rebuilt without that server (`ovm pool recover`). The log on \(name) explains \
+            how to rejoin the pool
             """
         case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
-        case .unreadableFrame(let reason): "this agent cannot read what the other side sent. \(reason)"
+        case .unreadableFrame(let reason): "this agent received a message that it cannot read. \(reason)"
         case .introducedWrongly: "the other side sent an unexpected message, or claimed to be a different server"
         case .tooManyConsoles: "this agent refused to open another console, because too many are open"
         case .tooOld(let version, let oldest):

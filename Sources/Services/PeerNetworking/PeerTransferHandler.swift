@@ -81,7 +81,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         switch event {
         case let handshake as TLSHandshakeCompleted:
             guard let question else { return }
-            guard question.isExpected(handshake.peer) else { return fail("Another server answered at the address of \(lower(other)).") }
+            guard question.isExpected(handshake.peer) else { return fail("The wrong server answered at the address of \(lower(other)).") }
             send(.transferCall(question.call))
         case ChannelEvent.inputClosed:
             conclude(.failure(broken))
@@ -210,7 +210,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         spoil(failure ?? over)
         // The other end names this server before the cause.
-        shut(failure == stopping ? TransferFailure("Its agent is stopping.") : failure)
+        shut(failure == stopping ? TransferFailure("The agent there is stopping.") : failure)
     }
 
     /// Closes the channel. Bytes that have arrived completely can still be read.

@@ -138,7 +138,8 @@ package struct PoolJoin: Sendable {
             return try APIJSON.decode(type, from: data)
         } catch {
             throw .invalid(
-                cause: "The pool's answer cannot be read.", cure: "Check that this server and the pool use the same version of ovm.")
+                cause: "The pool's answer cannot be read.",
+                cure: "Check that this computer has the same version of ovm as the pool's servers.")
         }
     }
 
@@ -153,7 +154,8 @@ package struct PoolJoin: Sendable {
             else {
                 throw SetupError.invalid(
                     cause: "The pool's answer does not match the join token.",
-                    cure: "You may have reached the wrong pool. Create a new token on a server that you trust, then join again.")
+                    cure: "The answer may come from another pool. Check the address, create a new token in the right pool, then join again."
+                )
             }
             try directory.authorityFiles.write(CertificateAuthority(pool: token.poolText, certificate: authority, key: authorityKey))
             try certificate.write(to: directory.serverCertificate)

@@ -117,16 +117,18 @@ extension PoolRecover {
         let others = recovery.lostServers.map(\.name.text).joined(separator: ", ")
         let time = QuantityText.time(APITime(milliseconds: recovery.lastChange.milliseconds))
         return """
-            If several servers still work, first find the one with the newest data:
+            Recover the pool only if at least half of the voting servers are permanently lost.
+
+            If several servers are left, use the one with the newest data:
               Run `ovm pool recover` on each server. Note its term and index, then press Enter to cancel.
               Recover only on the server with the highest term. If the terms are equal, choose the highest index.
               This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
 
             If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.
-              Changes that only the other servers (\(others)) had will be lost.
+              Changes that are stored only on the other servers (\(others)) will be lost.
               The virtual machines on those servers (\(recovery.machinesElsewhere) in total) stay Unknown until you declare the \
             servers dead.
-              Switch those servers off first. Otherwise a virtual machine could run twice and corrupt its disks.
+              Switch those servers off before you continue. Otherwise a virtual machine could run twice and corrupt its disks.
               Never start the agents of those servers with their old data.
 
 
@@ -135,13 +137,13 @@ extension PoolRecover {
 
     /// The question on a terminal. The answer is the pool's name.
     package static let question =
-        "Continue only if at least half of the voting servers are permanently lost. To continue, type the name of the pool: "
+        "To continue, type the name of the pool: "
 
     /// The advice after the operator has not confirmed, or if there is no terminal to ask on.
     package var unconfirmed: String {
         """
         Nothing was changed, because you did not confirm with the pool's name. \
-        If at least half of the voting servers are permanently lost, repeat the command with `--yes \(poolName)`.
+        To confirm, repeat the command with `--yes \(poolName)`. Do this only if at least half of the voting servers are permanently lost.
         """
     }
 

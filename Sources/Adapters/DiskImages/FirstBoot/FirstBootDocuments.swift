@@ -68,7 +68,8 @@ struct FirstBootDocuments {
             let bits = parts.count == 2 ? Int(parts[1]) : nil
             guard let family = family(of: String(parts[0])), let bits, (1...(family == AF_INET ? 32 : 128)).contains(bits) else {
                 throw refusal(
-                    "The guest's address \(PlainText.shown(address)) is invalid", "Use an address such as 10.0.0.7/24.")
+                    "The guest's address \(PlainText.shown(address)) is invalid",
+                    "Write an IP address with a prefix length, such as 10.0.0.7/24.")
             }
             if let gateway = settings.gateway {
                 guard Self.family(of: gateway) == family else {

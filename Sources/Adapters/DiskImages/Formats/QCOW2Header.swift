@@ -53,8 +53,8 @@ enum QCOW2Header {
         }
         guard features & ~known == 0 else {
             throw image.refusal(
-                "uses features of qcow2 that are not supported",
-                "Convert it on your computer with `qemu-img convert -O qcow2 FILE new.qcow2`, then upload new.qcow2.")
+                "uses qcow2 features that ovm does not support",
+                "Make a copy without these features: `qemu-img convert -O qcow2 FILE new.qcow2`. Then upload new.qcow2.")
         }
         return Int64(max(longBytes, Int(fields.number(at: 100, as: UInt32.self))))
     }

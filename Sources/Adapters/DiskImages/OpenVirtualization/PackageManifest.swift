@@ -17,7 +17,11 @@ struct PackageManifest {
         for line in text.split(whereSeparator: \.isNewline) where !line.allSatisfy(\.isWhitespace) {
             guard let match = line.wholeMatch(of: #/\s*([A-Za-z0-9-]+)\s*\((.+)\)\s*=\s*([0-9A-Fa-f]+)\s*/#),
                 let algorithm = RunningDigest.Algorithm(rawValue: match.output.1.lowercased().filter { $0 != "-" })
-            else { throw manifest.refusal("in the OVA file has an invalid checksum line: \"\(PlainText.shown(line))\"", Self.advice) }
+            else {
+                throw manifest.refusal(
+                    "in the OVA file has a checksum line that ovm cannot use: \"\(PlainText.shown(line))\"",
+                    "Export the machine again, with SHA-256 checksums.")
+            }
             entries.append((algorithm, String(match.output.2), match.output.3.lowercased()))
         }
         self.entries = entries

@@ -17,8 +17,7 @@ final class OpenImage: ByteSource {
             throw VolumeError(
                 .other,
                 """
-                The server cannot read the upload \(PlainText.shown(name)), because it is not stored as a regular file. \
-                Run `ovm storage check`, then try again.
+                The server's copy of \(PlainText.shown(name)) is not a regular file. Upload the file again.
                 """
             )
         }

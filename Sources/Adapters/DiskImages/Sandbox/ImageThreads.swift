@@ -38,7 +38,7 @@ struct ImageThreads: Sendable {
 
 /// Tells work on a thread that nobody wants its result any more.
 final class StopSign: Sendable {
-    static let cancelled = VolumeError(.other, "The operation was cancelled. Start it again if you still need it.")
+    static let cancelled = VolumeError(.other, "The task was cancelled.")
 
     private let isSet = Atomic(false)
 

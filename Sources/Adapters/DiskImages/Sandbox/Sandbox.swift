@@ -46,7 +46,7 @@ struct Sandbox: Sendable {
         switch try child.run(check: check, onOutput: onOutput) {
         case .success(let end): try Self.check(end, of: job.program)
         case .failure(let failure):
-            throw .system("run \(words[0]), which starts the sandbox for \(job.program)", failure.code, check: words[0])
+            throw .system("run the sandbox program \(words[0])", failure.code, check: words[0])
         }
     }
 
@@ -56,7 +56,8 @@ struct Sandbox: Sendable {
         try run(job, check: check) { (part) throws(VolumeError) in
             guard output.count + part.count <= Self.outputLimit else {
                 throw VolumeError(
-                    .other, "The disk image cannot be read, because \(job.program) printed too much output. Choose another disk image.")
+                    .other,
+                    "The disk image may be damaged. \(job.program) printed an unusually long report about it. Choose another disk image.")
             }
             output += part
         }

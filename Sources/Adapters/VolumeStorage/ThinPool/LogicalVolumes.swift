@@ -33,7 +33,7 @@ struct LogicalVolumes: Sendable {
         var output: [UInt8] = []
         let end = try ChildProgram(path: program, arguments: arguments).run(within: Self.time, stop) { (part) throws(StorageStop) in
             guard output.count + part.count <= Self.outputLimit else {
-                throw .other("LVM lists too many logical volumes in \(group). Delete some, then try again.")
+                throw .other("Volume group \(group) has more logical volumes than ovm can handle. Delete unused ones, then try again.")
             }
             output += part
         }

@@ -20,8 +20,8 @@ package struct ReleasedStorage: Sendable {
             guard let target = Self.resolved(path) else { continue }
             guard paths.compactMap(Self.resolved).contains(where: { StoragePath.isAt(target, orBelow: $0) }) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is a link to a file that users are not allowed to attach.",
-                    cure: "Ask an administrator to attach the link's target instead.")
+                    cause: "The disk \(path) is a link to a file that only administrators may attach.",
+                    cure: "Ask an administrator to attach that file.")
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(

@@ -24,7 +24,7 @@ package enum XenUnavailable: Error, Hashable, Sendable {
         switch self {
         case .noHypervisor(let paths): "Xen is not running on this server. The kernel has no \(paths.joined(separator: " or "))."
         case .libraryMissing(let name, let reason): "Xen's library \(name) cannot be opened: \(reason)."
-        case .functionMissing(let library, let function): "Xen's library \(library) has the wrong version. It lacks \(function)."
+        case .functionMissing(let library, let function): "Xen's library \(library) lacks the function \(function)."
         case .kernelTooOld: "The kernel of Domain-0 is too old. It lacks the system call close_range."
         case .noAnswer(let reason): "Xen does not answer. \(reason)"
         }
@@ -34,7 +34,8 @@ package enum XenUnavailable: Error, Hashable, Sendable {
     package var cure: String {
         switch self {
         case .noHypervisor: "Boot this server with Xen and run ovm in Domain-0, as root."
-        case .libraryMissing, .functionMissing: "Install Xen 4.17's libraries. On Debian 12, run `apt-get install libxenmisc4.17`."
+        case .functionMissing: "Reinstall Xen 4.17's libraries. On Debian 12, run `apt-get install --reinstall libxenmisc4.17`."
+        case .libraryMissing: "Install Xen 4.17's libraries. On Debian 12, run `apt-get install libxenmisc4.17`."
         case .kernelTooOld: "Boot Domain-0 with Linux 5.11 or newer."
         case .noAnswer: "Run ovm in Domain-0, as root, and check that xenstored runs."
         }

@@ -53,7 +53,7 @@ package struct BootPlan: Hashable, Sendable {
         guard firmware == "pvgrub32" || firmware == "pvgrub64" else {
             throw XenRefusal(
                 cause: "The firmware \(ForeignText.shown(firmware, longest: 80)) does not work on pv and pvh machines.",
-                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\". Alternatively, replace that key with `kernel` or `bootloader`.")
+                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\", or use `kernel` or `bootloader` instead of `firmware`.")
         }
         guard kernel == nil else {
             throw XenRefusal(cause: "The configuration sets both `kernel` and `firmware`.", cure: "Remove one of them.")

@@ -18,8 +18,8 @@ package struct DeviceModelPlan: Hashable, Sendable {
         keys.warn(
             "disk", element: index,
             """
-            The device model (QEMU) runs as root, without restrictions, because the disk \(disks[index].device) uses the backend qdisk, \
-            which needs root. A disk needs qdisk if it is on the network, is shared, or is not in the raw format.
+            The device model (QEMU) runs as root, without restrictions. It needs root to serve the disk \(disks[index].device) (backend \
+            qdisk). QEMU serves disks that are on the network, are shared, or are not in the raw format.
             """)
     }
 }

@@ -128,8 +128,8 @@ extension XenHypervisor {
         throw XenFailure(
             what,
             reason: """
-                The drive was empty when the virtual machine started, so inserting a medium now would crash the device model (QEMU). Stop \
-                the virtual machine, then insert the medium.
+                QEMU would crash, because of a known fault with drives that were empty at boot. Stop the virtual machine, then insert the \
+                CD.
                 """)
     }
 

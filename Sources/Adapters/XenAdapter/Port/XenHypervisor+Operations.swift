@@ -44,7 +44,7 @@ extension XenHypervisor {
     func requireOwnership(of domain: UInt32, _ what: String, _ context: XenContext) throws(XenFailure) -> UniqueIdentifier {
         guard domain != 0 else {
             throw XenFailure(
-                what, reason: "ovm chose Domain-0 instead of the machine's domain. Domain-0 was not touched. Report this as a bug in ovm.")
+                what, reason: "A safety check stopped the operation, because it would have affected Domain-0. Report this as a bug in ovm.")
         }
         var info = libxl_dominfo()
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)

@@ -168,8 +168,8 @@ package final class XenHypervisor: HypervisorPort {
                         Too many Xen operations are stuck or queued, so this operation was not started. Read the agent's log on the server \
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
-            case .timedOut, .cancelled:
-                return .failed(cause: "The agent stopped waiting for Xen to \(what). Xen may continue in the background.")
+            case .timedOut: return .failed(cause: "Xen did not \(what) in time. Xen may still be working on it.")
+            case .cancelled: return .failed(cause: "The agent cancelled its request to \(what). Xen may still be working on it.")
             }
         }
     }
@@ -215,6 +215,7 @@ extension DomainOperation {
     /// For the agent's log, where nothing else identifies the virtual machine.
     var wordsWithDomain: String {
         if case .sendDomain(let number, _) = self { return "send the virtual machine (domain \(number)) to the target server" }
+        if case .destroy(let number) = self { return "destroy domain \(number)" }
         return words + (domain.map { " (domain \($0))" } ?? "")
     }
 

@@ -134,7 +134,8 @@ extension DiskSpecificationReader {
     }
 
     private func refuseSecond(_ what: String, _ value: Substring) -> DomainConfigurationError {
-        refusal(cause: "The disk has a second \(what), \(DisplayText.quoted(value)).", cure: "Remove one of the two.")
+        refusal(
+            cause: "This disk entry sets the \(what) a second time, to \(DisplayText.quoted(value)).", cure: "Set the \(what) only once.")
     }
 
     private static func isPlain(_ device: Substring) -> Bool {

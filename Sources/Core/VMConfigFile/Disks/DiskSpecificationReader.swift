@@ -44,7 +44,9 @@ struct DiskSpecificationReader {
             let value = String(SettingValue(entry.value).flatText[...].trimmed)
             let subject = "The disk parameter \(DisplayText.quoted(entry.key))"
             guard Self.isName(entry.key[...]) else {
-                throw refusal(cause: "\(subject) has an invalid name.", cure: "Use one word that begins with a letter.")
+                throw refusal(
+                    cause: "\(DisplayText.quoted(entry.key)) is not the name of a disk parameter.",
+                    cure: "Use a name such as `vdev` or `access`.")
             }
             guard entry.key == "target" || entry.key == "uname" || !value.utf8.contains(UInt8(ascii: ",")) else {
                 throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", cure: "Write one value, without commas.")

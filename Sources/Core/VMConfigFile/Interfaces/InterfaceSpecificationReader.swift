@@ -32,7 +32,9 @@ struct InterfaceSpecificationReader {
             let value = String(SettingValue(entry.value).flatText[...].trimmed)
             let subject = "The interface parameter \(DisplayText.quoted(entry.key))"
             guard DiskSpecificationReader.isName(entry.key[...]) else {
-                throw refusal(cause: "\(subject) has an invalid name.", cure: "Use one word that begins with a letter.")
+                throw refusal(
+                    cause: "\(DisplayText.quoted(entry.key)) is not the name of an interface parameter.",
+                    cure: "Use a name such as `bridge` or `mac`.")
             }
             guard !value.utf8.contains(UInt8(ascii: ",")) else {
                 throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", cure: "Write one value, without commas.")

@@ -29,10 +29,10 @@ extension DomainInterpreter {
         // Old files name the usual device model. xl uses the present one, so nothing is lost.
         case .ignored where SettingValue(entry.value).flatText.hasSuffix("/qemu-dm"): break
         case .xm:
-            warnings.add("The key `\(key)` is only for xm, so xl ignores it.", at: entry.position, unusedKey: entry.key)
+            warnings.add("The key `\(key)` has no effect. Only the old tool xm used it.", at: entry.position, unusedKey: entry.key)
         case .ignored:
             warnings.add(
-                "The key `\(key)` is ignored, as in xl. Use `device_model_override` for another device model.", at: entry.position,
+                "The key `\(key)` has no effect. To choose a different device model, set `device_model_override`.", at: entry.position,
                 unusedKey: entry.key)
         case nil: warnings.add("The key `\(key)` is unknown. Check the spelling.", at: entry.position, unusedKey: entry.key)
         }

@@ -128,9 +128,9 @@ struct OracleRepositoryReader {
             report(
                 configuration,
                 """
-                \(machine) uses \(DisplayText.printable(target)), but the repository at \(DisplayText.printable(location)) has no file \
-                \(DisplayText.printable(path)). If the file is in another repository, adopt that repository too. Otherwise, restore the \
-                file.
+                \(machine) uses \(DisplayText.printable(target)), but that file is missing from the repository at \
+                \(DisplayText.printable(location)). If the file is in another repository, adopt that repository too. Otherwise, restore \
+                the file.
                 """)
             return nil
         }

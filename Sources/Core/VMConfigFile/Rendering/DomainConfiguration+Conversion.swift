@@ -17,7 +17,7 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: file)
         } catch {
             throw DomainConfigurationError(
-                file: file, at: start, cause: "The configuration is too large to convert.",
+                file: file, at: start, cause: "The configuration is too large.",
                 cure: "Shorten it.")
         }
         guard reader == .xl || again.settings == settings else {
@@ -42,7 +42,7 @@ extension DomainConfiguration {
         return lost.map { assignment in
             ConfigurationWarning(
                 line: assignment.position.line, column: assignment.position.column,
-                message: "xl cannot read the key `\(assignment.key)`, so the converted file has the key only as a comment.")
+                message: "xl cannot read the key `\(assignment.key)`, so the key is commented out in the converted file.")
         } + sharedDisks
     }
 

@@ -35,7 +35,7 @@ extension ConfigurationParser {
         }
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw refusal(
-                at: position, cause: "The string has backslash codes that are not valid UTF-8.",
+                at: position, cause: "The escape sequences in this string do not form valid UTF-8.",
                 cure: "Write the characters directly, or as \\uHHHH.")
         }
         return ConfigurationValue(.text(text), at: position)
@@ -79,6 +79,6 @@ extension ConfigurationParser {
             return refusal(at: scanner.position, cause: "The string contains a zero byte.", cure: "Remove that byte.")
         }
         return refusal(
-            at: position, cause: "The string is longer than \(ConfigurationLimits.stringBytes) bytes.", cure: "Shorten it.")
+            at: position, cause: "A quoted value is longer than \(ConfigurationLimits.stringBytes) bytes.", cure: "Shorten that value.")
     }
 }

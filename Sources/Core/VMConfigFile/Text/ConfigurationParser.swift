@@ -127,7 +127,7 @@ struct ConfigurationParser {
         case .malformed:
             throw refusal(
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
-                cure: "Write a number without a unit and without leading zeros. If the value is text, put it in quotes.")
+                cure: "Write only digits, without a unit or leading zeros. Text values, such as names, need quotes.")
         }
     }
 }

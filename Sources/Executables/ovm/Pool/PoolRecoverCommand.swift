@@ -17,13 +17,13 @@ struct PoolRecoverCommand: AsyncParsableCommand {
 
             1. Stop the agent on each surviving server: `systemctl disable --now ovm-agent`.
 
-            2. Find the surviving server with the newest data. For this you need two numbers from each server: term and index. `ovm pool \
-            recover` prints them before it asks for confirmation. Run the command on each surviving server, note the numbers, and press \
-            Enter to leave without a change.
+            2. Run `ovm pool recover` on each surviving server, and press Enter at the prompt. This changes nothing. Note the two numbers \
+            in the output, `term` and `index`. They show how new the server's data is.
 
             3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
 
-            4. Switch all other servers off. Otherwise a virtual machine could run on two servers at once, which corrupts its disks.
+            4. Switch all other servers off, including the surviving ones. Otherwise a virtual machine could run on two servers at once, \
+            which corrupts its disks.
 
             5. Run `ovm pool recover` on the chosen server, and type the pool's name at the prompt. The command refuses if it can still \
             reach another voting server.

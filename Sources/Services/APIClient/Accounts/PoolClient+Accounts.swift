@@ -17,8 +17,8 @@ extension PoolClient {
         guard let own = try await accounts().accounts.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
-                    This command needs an account name, because you are connected with the server's certificate and not with an account. \
-                    Add the name to the command. `ovm account ls` lists the accounts.
+                    Add an account name to the command. You have no account of your own, because you are logged in as the server itself. \
+                    `ovm account ls` lists the accounts.
                     """)
         }
         return own

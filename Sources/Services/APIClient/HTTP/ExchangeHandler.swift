@@ -74,7 +74,7 @@ final class ExchangeHandler: ChannelInboundHandler {
     /// Sends a request. If the channel is not usable, the answer's promise fails at once.
     func begin(_ exchange: Exchange) {
         guard isReusable, let context else {
-            let cause: String = if case .lost(let cause) = failure { cause } else { "the connection is no longer usable" }
+            let cause: String = if case .lost(let cause) = failure { cause } else { "the connection was lost" }
             exchange.answer.fail(AttemptFailure.notSent(cause: cause))
             return
         }

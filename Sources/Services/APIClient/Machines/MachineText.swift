@@ -119,8 +119,8 @@ package enum MachineText {
     }
 
     private static func words(_ image: ImageDocument) -> String {
-        image.sharedRoot.map { "shared storage \($0), written by \(image.server)" }
-            ?? "local disk of \(image.server); only \(image.server) can resume the virtual machine"
+        image.sharedRoot.map { "on the shared storage \($0), written by \(image.server)" }
+            ?? "on the local disk of \(image.server), so only \(image.server) can resume the virtual machine"
     }
 
     private static func words(_ migration: MigrationDocument) -> String {

@@ -32,7 +32,9 @@ package enum RuleText {
         let broken =
             rule.broken.isEmpty
             ? ""
-            : " These virtual machines break the rule: \(rule.broken.map(text(of:)).joined(separator: "; ")). The pool does not move them."
+            : """
+             Some virtual machines already break it (\(rule.broken.map(text(of:)).joined(separator: "; "))). The pool does not move them.
+            """
         return "Rule \"\(rule.name)\" is \(verb)." + broken
     }
 

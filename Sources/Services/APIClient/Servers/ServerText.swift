@@ -27,7 +27,9 @@ package enum ServerText {
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
         list.add("to do", server.obstacle)
         if let time = server.facts?.slowWriteMilliseconds {
-            list.add("to do", "Move the agent's data directory to a faster disk. A disk write takes \(time) ms, which delays a failover.")
+            list.add(
+                "to do",
+                "A disk write takes \(time) ms, which would slow down a failover. Move the agent's data directory to a faster disk.")
         }
         list.add("roles", server.roles.joined(separator: ", "))
         list.add("addresses", "peers \(server.peerAddress), query \(server.queryAddress)")
@@ -90,8 +92,8 @@ package enum ServerText {
             table.add([machine.name, machine.status, answer])
         }
         let count = server.machineCount == 1 ? "1 virtual machine is" : "\(server.machineCount) virtual machines are"
-        let which = stuck < machines.count ? "\(stuck) of them" : stuck == 1 ? "it" : "them"
-        let others = stuck == 0 ? " and can run on other servers" : ". The pool finds no other suitable server for \(which)"
+        let which = stuck < machines.count ? "\(stuck) of them" : stuck == 1 ? "It" : "They"
+        let others = stuck == 0 ? " and can run on other servers" : ". \(which) cannot move, because no other server is suitable"
         return TextBlocks(["\(name) is in maintenance. \(count) still there\(others).\n", table])
     }
 

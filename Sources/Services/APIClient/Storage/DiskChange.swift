@@ -28,7 +28,7 @@ extension PoolClient {
         guard let device = MachineDevices(of: try await self.machine(machine))?.freeDisk else {
             throw .badRequest(
                 cause: """
-                    The default device names, xvda to xvdo, are all in use. Specify a later name, such as xvdz: \
+                    The default device names, xvda to xvdo, are all in use. Specify another name, such as xvdz: \
                     `ovm vm disk attach \(machine) '\(name),raw,xvdz,w'`.
                     """)
         }
@@ -58,7 +58,7 @@ extension PoolClient {
         return DiskChange(
             changed: changed,
             note: """
-                Without a disk on \(found.device), the guest might not boot. To attach the detached disk again, run \
+                The guest might no longer boot, because \(found.device) was detached. To attach the disk again, run \
                 `ovm vm disk attach \(machine) '\(found.text(named: name))'`.
                 """)
     }

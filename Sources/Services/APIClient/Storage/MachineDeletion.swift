@@ -14,22 +14,22 @@ extension PoolClient {
             kept.append(Self.reason(for: present))
         }
         let known = Set(volumes.map(\.path))
-        kept += paths.filter { !known.contains($0) }.map { "The pool does not manage \($0)." }
+        kept += paths.filter { !known.contains($0) }.map { "\($0) was kept, because the pool does not manage that file." }
         return (done, kept)
     }
 
     private static func reason(for volume: VolumeDocument) -> String {
         let disk = "Disk \"\(volume.name)\""
-        if !volume.machines.isEmpty { return "\(disk) is used by \(volume.machines.joined(separator: ", "))." }
-        if let template = volume.template { return "\(disk) is used by template \"\(template)\"." }
+        if !volume.machines.isEmpty { return "\(disk) was kept, because it is used by \(volume.machines.joined(separator: ", "))." }
+        if let template = volume.template { return "\(disk) was kept, because it is used by template \"\(template)\"." }
         let owner = volume.owner.map { " (owner: \($0))" } ?? ""
-        return "Either disk \"\(volume.name)\"\(owner) is still in use, or you have no permission to delete it."
+        return "\(disk)\(owner) was kept. It is still in use, or you have no permission to delete it."
     }
 
     /// The message after a virtual machine was deleted with its disks, which names the disks that stay.
     package static func sentence(ofDeleted name: String, kept disks: [String]) -> String {
         guard !disks.isEmpty else { return "\(name) is deleted with its disks." }
-        return "\(name) is deleted, but \(disks.count == 1 ? "1 disk was" : "\(disks.count) disks were") kept. "
+        return "\(name) is deleted. "
             + disks.joined(separator: " ")
     }
 }

@@ -76,7 +76,7 @@ extension RepositoryText {
 
     private static func sentence(strangers: Int, repositories: Int) -> String {
         guard strangers > 0 else { return "No unknown files were found.\n" }
-        let count = strangers == 1 ? "1 file belongs" : "\(strangers) files belong"
-        return "\(count) to no known disk or image. The pool never deletes such files. If nobody needs them, delete them by hand.\n"
+        let count = strangers == 1 ? "1 file is" : "\(strangers) files are"
+        return "\(count) unknown to the pool. The pool never deletes such files. If nobody needs them, delete them by hand.\n"
     }
 }

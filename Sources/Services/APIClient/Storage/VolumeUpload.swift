@@ -51,7 +51,7 @@ package struct VolumeUpload: Sendable {
                 guard ContinuousClock.now - lastSuccess < rhythm.patience else {
                     let part = "\(QuantityText.bytes(arrived)) of \(QuantityText.bytes(file.length))"
                     throw .taskFailed(
-                        cause: "The upload of \"\(volume)\" stopped at \(part). \(cause) Repeat the command to continue.")
+                        cause: "The upload of \"\(volume)\" stopped at \(part). \(cause) To continue the upload later, repeat the command.")
                 }
                 // A server forgets the upload as soon as it has all bytes.
                 report(arrived == file.length ? .completing : .waiting(cause: cause))
@@ -80,8 +80,8 @@ package struct VolumeUpload: Sendable {
         guard begun.length == file.length else {
             throw ClientError.badRequest(
                 cause: """
-                    The unfinished upload of "\(volume)" began with a file of \(begun.length) bytes, but this file has \(file.length). \
-                    Continue with the original file, or upload this file under another name.
+                    An upload of "\(volume)" is unfinished. Its file had \(begun.length) bytes, but your file has \(file.length) bytes. \
+                    Continue with the original file, or upload your file under another name.
                     """)
         }
         if !isSent || begun.offset < begun.length { try await send(from: begun.offset, to: address, report) }

@@ -31,8 +31,8 @@ struct EventFilter: Sendable {
 
     /// - Throws: a refusal of the first invalid value.
     init(_ request: APIRequest) throws(APIRefusal) {
-        object = try Self.kindAndName("object", Self.objectKinds, by: "which object you mean", like: "vm/web01", in: request)
-        principal = try Self.kindAndName("principal", Self.principalKinds, by: "who caused the events", like: "operator/admin", in: request)
+        object = try Self.kindAndName("object", Self.objectKinds, like: "vm/web01", in: request)
+        principal = try Self.kindAndName("principal", Self.principalKinds, like: "operator/admin", in: request)
         kinds = try Self.kinds(in: request)
         from = try Self.time("from", in: request)
         to = try Self.time("to", in: request)
@@ -87,12 +87,12 @@ struct EventFilter: Sendable {
     }
 
     private static func kindAndName(
-        _ name: String, _ kinds: [String], by subject: String, like example: String, in request: APIRequest
+        _ name: String, _ kinds: [String], like example: String, in request: APIRequest
     ) throws(APIRefusal) -> KindAndName? {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
         guard read.kind != nil || read.name != nil, read.kind.map(kinds.contains) ?? true else {
-            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "does not say \(subject)"
+            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "has no name"
             throw APIRefusal(
                 .badRequest, cause: "The event filter \(APIRefusal.shown(text)) \(fault).",
                 cure: "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")

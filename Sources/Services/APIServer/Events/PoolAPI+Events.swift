@@ -26,7 +26,7 @@ extension PoolAPI {
         guard filter.to == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameter `to`.",
-                cure: "Omit it. To get a list instead of a stream, send the header `Accept: application/json`.")
+                cure: "Omit `to`, or request a list instead of a stream: send the header `Accept: application/json`.")
         }
         let consistency = try Self.consistency(of: request)
         // The first events are read before the stream begins, so that missing events get 410 and do not end the stream.

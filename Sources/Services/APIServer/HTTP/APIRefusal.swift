@@ -23,7 +23,7 @@ package struct APIRefusal: Error, Hashable, Sendable {
         _ noun: String, _ name: String, among names: [String] = [], remedy: String? = nil, list: String
     ) -> APIRefusal {
         let hint = NearestName.find(name, among: names).map { "Did you mean \"\($0)\"? " } ?? ""
-        let cure = hint + (remedy.map { $0 + " " } ?? "") + "For a list, use \(list)."
+        let cure = hint + "For a list, use \(list)." + (remedy.map { " \($0)" } ?? "")
         return APIRefusal(.notFound, cause: "There is no \(noun) \(shown(name)).", cure: cure)
     }
 

@@ -57,7 +57,7 @@ extension PoolState {
                 throw APIRefusal(
                     .unauthenticated,
                     cause: "This pool does not accept your client certificate (issued to \(name)).",
-                    cure: "Log in again with `ovm login`.")
+                    cure: "Log in with a password instead: `ovm login`.")
             }
             return try caller(known, nil, at: now)
         }

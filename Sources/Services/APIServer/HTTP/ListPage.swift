@@ -26,7 +26,7 @@ struct ListPage<Key: Comparable & Sendable>: Sendable {
             } ?? most
         after = try request.query["after"].map { (text) throws(APIRefusal) in
             guard let key = read(text) else {
-                throw .badField("after", text, expected: "the value of `next` from the previous response (\(expected))")
+                throw .badField("after", text, expected: "\(expected), from the field `next` of the previous response")
             }
             return key
         }

@@ -105,8 +105,8 @@ struct UsagePeriod: Hashable, Sendable {
         step = try Self.seconds("step", request, UsageHistory.shortStep...UsageHistory.year) ?? 300
         guard length <= UsageHistory.day || step >= UsageHistory.longStep else {
             throw APIRefusal(
-                .badRequest, cause: "The step \"\(step)s\" is too short for a period of more than 24 hours.",
-                cure: "Use \(UsageHistory.longStep)s or more.")
+                .badRequest, cause: "Data that covers more than 24 hours is not available in steps of \(step) s.",
+                cure: "Set `step` to \(UsageHistory.longStep)s or more.")
         }
         let end = now.milliseconds / 1_000
         start = max(0, end - length) / step * step

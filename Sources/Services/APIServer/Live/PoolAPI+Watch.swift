@@ -44,7 +44,11 @@ extension PoolAPI {
     static func unwatchable(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
             .gone, cause: "This server cannot list all changes since index \(index).",
-            cure: "Read the current state again, for example with GET /v1/vms. Then watch again, with the index of that response as "
-                + "`since`. If you have several responses, use the lowest index.")
+            cure:
+                """
+                Read the current state again, for example with GET /v1/vms. Then watch again, with `since` set to the index in the \
+                response. If you read the state in several requests, use the lowest index.
+                """
+        )
     }
 }

@@ -7,7 +7,7 @@ extension PoolAPI {
     func listTags(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let prefix = request.query["prefix"] ?? ""
         guard prefix.isEmpty || TagKey(prefix) != nil else {
-            throw .badValue("prefix", prefix, expected: "at most 128 characters (A-Z a-z 0-9 . _ / -)")
+            throw .badField("prefix", prefix, expected: "only the characters A-Z a-z 0-9 . _ / - (at most 128)")
         }
         let page = try ListPage(request, expected: "a tag's key") { TagKey($0) }
         return try await answer(request) { state, _ throws(APIRefusal) in

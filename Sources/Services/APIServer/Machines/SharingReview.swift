@@ -25,7 +25,7 @@ extension PoolView {
         guard let other = sharer(of: disk, with: machine) else { return [] }
         return [
             """
-            \(other.words) already uses the disk \(disk.path), and cannot run at the same time as this machine. Choose another disk. \
+            \(other.words) already uses the disk \(disk.path), so the two machines cannot run at the same time. Choose another disk. \
             To share a disk that has a cluster file system, set its access mode to `w!` in both vm.cfg files.
             """
         ]

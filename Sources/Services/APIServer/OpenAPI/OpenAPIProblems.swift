@@ -64,7 +64,7 @@ enum OpenAPIProblems {
 
     private static func badRequest(_ operation: OpenAPIOperation) -> APIRefusal {
         if operation.query.contains(where: { $0.name == "consistency" }) {
-            return .badValue("consistency", "fresh", expected: "linearizable or stale")
+            return .badField("consistency", "fresh", expected: "`linearizable` or `stale`")
         }
         guard operation.isWrite else {
             return RouteTable.unknownName("verbose", operation.method, operation.path, known: operation.query.map(\.name))
@@ -213,7 +213,7 @@ enum OpenAPIProblems {
             "There is already a rule named \"spread-web\". Choose another name, or look at that rule: `ovm rule show spread-web`."),
         "createAccount": PoolRefusal(
             .accountNameTaken,
-            "There is already an account named anna. Choose another name, or revoke that account first: `ovm account revoke anna`."),
+            "There is already an account named anna. Choose another name, or delete that account first: `ovm account revoke anna`."),
         "replaceToken": PoolRefusal(
             .accountExpired, "Account anna has expired. Extend it first: `ovm account set anna --expires 90d`."),
         "addAccessToken": PoolRefusal(
@@ -222,11 +222,11 @@ enum OpenAPIProblems {
         "createGroup": groupNameTaken, "changeGroup": groupNameTaken,
         "deleteGroup": PoolRefusal(
             .groupInUse,
-            "Group \"shop\" still has members: anna. Remove them first: `ovm account set anna --remove-group shop`."),
+            "Group \"shop\" still has members: anna. Remove each member first, for example: `ovm account set anna --remove-group shop`."),
         "assignMachine": PoolRefusal(
             .quotaExceeded,
             """
-            Group "shop" has a quota of 4096 MiB of memory. Its running virtual machines use 0 MiB, and virtual machine web01 needs 8192 \
+            Group "shop" has a quota of 4096 MiB of memory. Virtual machine web01 needs 8192 \
             MiB. Make the machine smaller, or ask an administrator for a larger quota: `ovm group set shop --memory 8192M`.
             """),
         "removeServer": PoolRefusal(

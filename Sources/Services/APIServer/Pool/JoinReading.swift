@@ -64,7 +64,7 @@ struct JoinReading: Sendable {
             let reason = error.message.split(separator: ". ").prefix(1).joined()
             throw APIRefusal(
                 .badRequest, cause: "The joining server sent an unusable certificate signing request. \(reason).",
-                cure: "Check that the joining server has the same version of `ovm` as the pool. Then run `ovm pool join` again.")
+                cure: "Run `ovm pool join` again. If that fails too, install the pool's version of ovm on the joining server.")
         }
     }
 
@@ -82,7 +82,7 @@ struct JoinReading: Sendable {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
             throw .badField(
                 "signingRequestCode", text,
-                expected: "base64url(HMAC-SHA-256(KEY, MESSAGE)). KEY is the join token's secret, and MESSAGE is the signing request")
+                expected: "the HMAC-SHA-256 of the signing request, in base64url. The key is the join token's secret")
         }
         return bytes
     }

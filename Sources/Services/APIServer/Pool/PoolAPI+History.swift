@@ -94,7 +94,7 @@ extension PoolAPI {
             return gone
         case .busy:
             var busy = APIRefusal(
-                .tooMany, cause: "This server is busy with another request for the pool's history.",
+                .tooMany, cause: "This server answers only one history request at a time, and is busy now.",
                 cure: "Try again, or use another server.")
             busy.retryAfterSeconds = APILimits.retryAfterSeconds
             return busy

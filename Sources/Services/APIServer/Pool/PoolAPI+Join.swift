@@ -67,11 +67,10 @@ extension PoolAPI {
                 .badRequest,
                 cause: "The joining server's host name \(APIRefusal.shown(name)) is neither an IP address nor a valid DNS name "
                     + "(letters, digits, hyphens and dots).",
-                cure: "Run `ovm pool join` again with `--query HOST:PORT`. "
-                    + "This option sets the address at which clients reach the joining server.")
+                cure: "To give that server another address, run `ovm pool join` again with `--query HOST:PORT`.")
         }
         return APIRefusal(
-            .badRequest, cause: "The pool cannot issue a certificate for the joining server. \(error.message)",
+            .badRequest, cause: "The pool's server cannot issue a certificate. \(error.message)",
             cure: "Then run `ovm pool join` again.")
     }
 

@@ -35,8 +35,7 @@ extension PoolAPI {
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
-                Int(seconds), "The pool can wait", PoolLimits.voterReplacementSeconds,
-                "seconds (30 days) before it replaces an unreachable voting server")
+                Int(seconds), "delay before a voting server is replaced", PoolLimits.voterReplacementSeconds, unit: "s")
         }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,

@@ -76,7 +76,8 @@ extension PoolAPI {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
             throw APIRefusal(
-                .badRequest, cause: "The request lists too many roles.", cure: "Choose `vm`, `utility` or both, each only once.")
+                .badRequest, cause: "The request lists too many roles.",
+                cure: "The only roles are `vm` and `utility`. Do not list a role twice.")
         }
         for word in words {
             guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm` or `utility`") }

@@ -51,7 +51,7 @@ extension PoolAPI {
             throw .badValue("name", wanted.name, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
         }
         guard let kind = RuleKind(rawValue: wanted.kind) else {
-            throw .badValue("kind", wanted.kind, expected: "affinity or anti-affinity")
+            throw .badField("kind", wanted.kind, expected: "`affinity` or `anti-affinity`")
         }
         let strength = try strength(wanted.strength ?? RuleStrength.hard.rawValue)
         let tags = try selectors(wanted.tags ?? [], most: PoolLimits.tagsPerRule)
@@ -67,7 +67,7 @@ extension PoolAPI {
     }
 
     private static func strength(_ word: String) throws(APIRefusal) -> RuleStrength {
-        guard let strength = RuleStrength(rawValue: word) else { throw .badValue("strength", word, expected: "hard or soft") }
+        guard let strength = RuleStrength(rawValue: word) else { throw .badField("strength", word, expected: "`hard` or `soft`") }
         return strength
     }
 

@@ -19,7 +19,7 @@ extension ProcessorFacts {
         guard let features = ProcessorFeatures(document.features) else {
             throw .badField(
                 "processor.features", document.features,
-                expected: "colons between groups of 8 lower-case hexadecimal digits, such as 1fcbfbff:f7fa3223 (at most 32 groups)")
+                expected: "lower-case hexadecimal digits, in up to 32 groups of 8, such as 1fcbfbff:f7fa3223")
         }
         var live: [DomainType] = []
         for word in document.liveDomainTypes {
@@ -85,6 +85,6 @@ extension ProcessorGap {
             reasons.append("lack \(names)" + (rest > 0 ? " and \(rest) more features" : ""))
         }
         let difference = reasons.joined(separator: " and ")
-        return "If a virtual machine was started on \(server), it cannot migrate live to \(other), whose CPUs \(difference)."
+        return "Virtual machines that start on \(server) cannot migrate live to \(other). The CPUs of \(other) \(difference)."
     }
 }

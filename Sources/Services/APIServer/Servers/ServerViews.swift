@@ -49,7 +49,10 @@ extension PoolView {
             Then the server can join again with an empty data directory.
             """
         case .dead:
-            "To bring the server back into the pool, reboot it. If the server is gone for good, run `ovm server remove \(server.name)`."
+            """
+            Reboot server \(server.name) to bring it back into the pool. If the server is gone for good, run `ovm server remove \
+            \(server.name)`.
+            """
         case .unreachable, .stopped: directory[server.id].cureOfSilence
         case .joining, .maintenance, .active: nil
         }

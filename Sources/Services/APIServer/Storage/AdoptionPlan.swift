@@ -64,7 +64,7 @@ struct AdoptionPlan: Sendable {
         switch fault {
         case .link: "It is a link. Adopt the repository that contains the link's target."
         case .special: "It is not a regular file."
-        case .badName: "Its name is too long or has control characters. Rename it, then try again."
+        case .badName: "Its name has control characters (shown as ?), or is too long. Rename the file, then try again."
         case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."
         case .deepFolder: "This folder is nested too deeply."
         }
@@ -77,8 +77,8 @@ struct AdoptionPlan: Sendable {
     private mutating func add(_ machine: OracleRepository.Machine, _ word: AdoptedKindWord, _ wish: Wish) {
         add(word, machine.folder, machine.name, machine.isPresent ? nil : wish)
         guard machine.isPublic, !machine.isPresent else { return }
-        let advice = "To share the machine in this pool, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
-        steps[steps.count - 1].document.notes.append("In Oracle VM, all users could use this machine. \(advice)")
+        let advice = "To share the machine, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
+        steps[steps.count - 1].document.notes.append("Oracle VM shared this machine with all users, but this pool does not. \(advice)")
     }
 
     private mutating func add(_ kind: AdoptedKindWord, _ source: String, _ name: String, _ wish: Wish?) {

@@ -110,7 +110,7 @@ extension PoolAPI {
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
         uploadNotReady(
-            "No server can receive the upload (task \(task)) now. \(cause)", cure: "Repeat this request when a server is available.")
+            "No server can receive the upload (task \(task)) now. \(cause)", cure: "Send the file again when a server is available.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {

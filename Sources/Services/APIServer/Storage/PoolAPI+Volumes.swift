@@ -83,7 +83,7 @@ extension PoolAPI {
 
     static func volumeKind(_ word: String, among kinds: [VolumeKind]) throws(APIRefusal) -> VolumeKind {
         guard let kind = VolumeKind(rawValue: word), kinds.contains(kind) else {
-            throw .badValue("kind", word, expected: "one of \(kinds.map(\.rawValue).joined(separator: ", "))")
+            throw .badField("kind", word, expected: "one of \(kinds.map(\.rawValue).joined(separator: ", "))")
         }
         return kind
     }
@@ -92,7 +92,9 @@ extension PoolAPI {
 extension APIRefusal {
     /// The refusal for a value that would be ignored.
     static func stray(_ name: String, with other: String, cure: String? = nil) -> APIRefusal {
-        APIRefusal(.badRequest, cause: "The field `\(name)` is allowed only together with \(other).", cure: cure ?? "Omit `\(name)`.")
+        APIRefusal(
+            .badRequest, cause: "The field `\(name)` is allowed only together with \(other).",
+            cure: cure ?? "Add \(other), or omit `\(name)`.")
     }
 }
 
@@ -150,14 +152,14 @@ struct VolumeReading: Hashable, Sendable {
 
     private static func upload(_ file: UploadRequest) throws(APIRefusal) -> VolumeOrigin {
         guard (1...Int64(PoolLimits.volumeMebibytes) * 1_048_576).contains(file.bytes) else {
-            throw .badField("upload.bytes", "\(file.bytes)", expected: "the size of the file in bytes")
+            throw .badField("upload.bytes", "\(file.bytes)", expected: "the size of the file in bytes. The file must not be empty")
         }
         return .upload(bytes: file.bytes, try digest(file.sha256))
     }
 
     private static func digest(_ text: String?) throws(APIRefusal) -> SHA256Digest? {
         try text.map { (text) throws(APIRefusal) in
-            guard let digest = SHA256Digest(hexadecimal: text) else { throw .badValue("sha256", text, expected: "64 hexadecimal digits") }
+            guard let digest = SHA256Digest(hexadecimal: text) else { throw .badField("sha256", text, expected: "64 hexadecimal digits") }
             return digest
         }
     }
@@ -201,7 +203,7 @@ struct VolumeReading: Hashable, Sendable {
     static func withoutImages(_ volume: Volume) -> APIRefusal {
         APIRefusal(
             .conflict,
-            cause: "The \(volume.nounAndName) \(volume.state.job == nil ? "has no disk image that can be imported" : "is not ready").",
+            cause: "The \(volume.nounAndName) \(volume.state.job == nil ? "cannot be imported as a disk" : "is not ready").",
             cure: volume.state.job == nil ? "Upload a disk image or an OVA file." : "Wait until it is ready, then try again.")
     }
 }

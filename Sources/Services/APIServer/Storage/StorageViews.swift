@@ -118,7 +118,7 @@ extension PoolView {
         guard let template = TemplateName(text).flatMap({ template(named: $0) }) else {
             // The hint is the same whether or not a hidden template has this name.
             let hint = """
-                If the template belongs to another account, ask someone with the role `manager` to approve it: `ovm template approve NAME`.
+                Templates of other accounts are hidden until a manager approves them: `ovm template approve NAME`.
                 """
             throw .notFound("template", text, among: templates.map(\.name.text), remedy: isComplete ? nil : hint, list: "GET /v1/templates")
         }

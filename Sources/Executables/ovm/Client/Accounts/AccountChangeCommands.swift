@@ -22,7 +22,7 @@ struct AccountSetCommand: AsyncParsableCommand {
             If you make several changes and the command fails, some changes may still have been applied. Check the result with `ovm \
             account show NAME`.
 
-            --sso lets a person log in with single sign-on. To get the person's ID, ask them to try `ovm login --sso`. \
+            `--sso ID` links the account to a person's single sign-on ID. To find the ID, ask the person to run `ovm login --sso`. \
             The login will fail, and its error message shows the ID after the word 'subject'.
 
               ovm account set anna --role manager

@@ -100,7 +100,7 @@ struct AccountCommand: AsyncParsableCommand {
         @OptionGroup var target: TokenTarget
 
         func validate() throws {
-            guard !password || target.poolFile == nil else { throw ValidationError("Use either --password or --pool-file.") }
+            guard !password || target.poolFile == nil else { throw ValidationError("Use either --password or --pool-file, not both.") }
         }
 
         func run() async throws {
@@ -133,8 +133,8 @@ struct AccountCommand: AsyncParsableCommand {
                 If you name someone else's account, the command prints the new token. \
                 With --pool-file, the command writes the token to a new pool file instead.
 
-                If you replace your own token, the command normally saves the new one in your pool file. \
-                If you logged in with `ovm login`, the command only prints the token and logs you out. Then run `ovm login` again.
+                If you replace your own token, the result depends on how you connect. If you use a token from your pool file, the command \
+                saves the new token there. If you use `ovm login`, the command prints the new token and logs you out.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json
@@ -156,8 +156,7 @@ struct AccountCommand: AsyncParsableCommand {
                 guard target.poolFile == nil else {
                     throw ValidationError(
                         """
-                        --pool-file cannot be used when you replace your own token. The new token will be saved in \(store.path). \
-                        Omit --pool-file.
+                        Omit --pool-file when you replace your own token. Your own token is always saved in \(store.path).
                         """)
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)

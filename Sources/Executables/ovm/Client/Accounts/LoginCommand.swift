@@ -30,7 +30,9 @@ struct LoginCommand: AsyncParsableCommand {
     var server: String?
     @Option(
         help: ArgumentHelp(
-            "The expected fingerprint (the line 'key' in `ovm server show`). The command then does not ask you to confirm it.",
+            """
+            The expected fingerprint (the line 'key' in `ovm server show`). With this option, you are not asked to confirm the fingerprint.
+            """,
             valueName: "digest"))
     var serverKey: String?
 
@@ -154,7 +156,7 @@ struct LogoutCommand: AsyncParsableCommand {
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
             if rest.hasCredential {
-                Console.note("The pool file \(store.path) still has a separate token or certificate. Your next commands will use it.\n")
+                Console.note("However, your commands still work, because \(store.path) also contains a token or certificate.\n")
             }
         }
     }

@@ -47,7 +47,8 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
-                    Console.note("This list omits tag changes with INDEX \(index) or lower. The pool no longer stores those events.\n")
+                    Console.note(
+                        "Old events about tags are missing from this list. The pool has deleted those up to event number \(index).\n")
                 }
             }
         }

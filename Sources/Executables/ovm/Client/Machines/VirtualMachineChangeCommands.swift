@@ -7,11 +7,11 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Change the settings of virtual machines.",
         discussion: """
-            While a virtual machine runs, you can change --memory and --vcpus, up to the maxmem and maxvcpus of its vm.cfg. Shrinking its \
-            memory to less than half needs --force, because the guest may run out of memory.
+            While a virtual machine runs, you can change --memory and --vcpus, up to the maxmem and maxvcpus of its vm.cfg. To take away \
+            more than half of the current memory, add --force. This is risky, because the guest may run out of memory.
 
-            --preferred limits the servers that a virtual machine may run on; --preferred "" allows all servers. If you have copied a \
-            virtual machine's local disks to another server, set --preferred to that server.
+            To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "". If \
+            you have copied a virtual machine's local disks to another server, set --preferred to that server.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
@@ -20,7 +20,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay 30s`, virtual machines with --start-order 2 \
             wait until db01 has run for 30 seconds.
 
-            You can use --boot, --maxmem, --maxvcpus and --vnc only while the virtual machine is off. For other settings of the vm.cfg, \
+            The virtual machine must be off before you change --boot, --maxmem, --maxvcpus or --vnc. For other settings of the vm.cfg, \
             use `ovm vm edit`.
 
             Do not combine --owner or --group with other changes; run a separate command. \

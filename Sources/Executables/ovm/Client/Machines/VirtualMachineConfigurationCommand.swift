@@ -125,7 +125,7 @@ enum ConfigurationFile {
             return bytes
         } catch {
             let cause = (error as NSError).localizedFailureReason ?? error.localizedDescription
-            Console.complain("\(path) cannot be read: \(cause) Check its name and permissions.")
+            Console.complain("\(path) cannot be read: \(cause)")
             throw ExitCode(1)
         }
     }

@@ -115,7 +115,7 @@ struct MachinePartsArguments: ParsableArguments {
             discussion:
                 """
                 With a template, `--disk 80G` grows the new machine's first disk to 80G. \
-                A second --disk does the same for the second disk.
+                A second --disk sets the size of the second disk.
                 """,
             valueName: "size"),
         completion: .diskNames)
@@ -155,11 +155,11 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. On other storage, stop the \
             original first. A clone of a running virtual machine boots as it would after a power cut.
 
-            The clone gets new MAC addresses. By default, it keeps the original's host name and static IP address. Change both before \
-            you run the two guests on the same network.
+            The clone gets new MAC addresses. By default, it has the same host name and static IP address as the original. Change these \
+            settings before you run the clone on the original's network.
 
-            If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. With any of these options, the clone gets \
-            a new host name and a new IP address. The host name is the clone's name. Without --ip, the address comes from DHCP.
+            If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. The clone then uses its own name as its \
+            host name. If you use only --dns or --ssh-key, the clone gets its IP address from DHCP.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start

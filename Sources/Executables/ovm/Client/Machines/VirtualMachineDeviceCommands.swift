@@ -18,8 +18,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
             discussion: """
                 Enter a disk name from `ovm disk ls`. For more control, write 'DISK,FORMAT,DEVICE,MODE'. DISK is a disk name or a path. \
                 FORMAT is the disk's format, such as `raw` or `qcow2`. DEVICE is the device name in the guest, such as `xvdb`. MODE is `r` \
-                (read-only), `w` (read and write) or `w!` (see below). Entries from the `disk` list of a vm.cfg also work, such as \
-                'phy:/dev/vg/data,xvdb,w'.
+                (read-only), `w` (read and write) or `w!` (see below). You can also use any entry from the `disk` list of a vm.cfg.
 
                 You can attach a disk while the virtual machine runs, if its server can access the disk. The command rewrites the vm.cfg, \
                 which removes any comments from it.
@@ -166,7 +165,7 @@ struct DriveOption: ParsableArguments {
         Console.complain(
             TextTable.printable(
                 drives.isEmpty
-                    ? "\(name) has no CD drive. Attach one: `ovm vm disk attach \(name) 'vdev=hdc, devtype=cdrom, target='`."
+                    ? "\(name) has no CD drive. Attach an empty drive: `ovm vm disk attach \(name) ',raw,hdc,ro,cdrom'`."
                     : "\(name) has several CD drives. Choose one with --drive: \(drives.joined(separator: ", "))."))
         throw ExitCode(1)
     }

@@ -29,7 +29,7 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "With -f: the version of the vm.cfg that you edited. Copy the version from the message about your saved edits.",
-            discussion: "If the pool has a newer version, it refuses your edits.", valueName: "version"))
+            discussion: "If the vm.cfg has changed since then, the pool refuses your edits.", valueName: "version"))
     var basedOn: String?
     @Argument(help: "The virtual machine's name.", completion: .machineNames) var name: String
 

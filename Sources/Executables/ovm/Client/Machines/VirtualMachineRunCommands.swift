@@ -11,9 +11,8 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
             The command prints the chosen server and why it was chosen. If no server can run the virtual machine, the command prints why \
             each server was rejected, and exits with status 1.
 
-            A virtual machine with a disk on local storage can start only on the server that has the disk. \
-            To use another server, copy the disk's file to the same path on that server. \
-            Then run `ovm vm set NAME --preferred SERVER`.
+            A virtual machine with a disk on local storage needs the server that has the disk. To move such a machine, copy the disk's \
+            file to the same path on the new server. Then assign the machine to that server: `ovm vm set NAME --preferred SERVER`.
 
             Two running virtual machines can share a disk only if both attach it read-only, or if both use the access mode `w!`. The mode \
             `w!` allows shared writes, for cluster file systems.

@@ -10,7 +10,7 @@ struct PoolShowCommand: AsyncParsableCommand {
             To see an earlier state, pass a time to --at. You can also pass the number of an event, from the column INDEX of `ovm event \
             ls`. The pool keeps only its recent history.
 
-            The output omits the current master (see `ovm pool master`) and the vm.cfg files (see `ovm vm show NAME --config`).
+            To see which server is the master, use `ovm pool master`. To see a vm.cfg, use `ovm vm show NAME --config`.
 
               ovm pool show
               ovm pool show --at 2h

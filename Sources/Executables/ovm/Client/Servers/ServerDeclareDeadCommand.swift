@@ -19,7 +19,8 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
             Warning: if the server is still on, its virtual machines can run on two servers at once. This corrupts their disks. When the \
             server reconnects, it powers off its copies of these virtual machines, but the disks may already be damaged.
 
-            If the server boots later, the pool uses it again. If the server is permanently lost, remove it with `ovm server remove`.
+            You can safely boot a dead server later, and the pool uses it again. If the server is permanently lost, remove it with `ovm \
+            server remove`.
 
               ovm server declare-dead charlie --reason "power supply burnt"
               ovm server declare-dead charlie --yes charlie
@@ -34,7 +35,11 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
     func validate() throws {
         guard let yes, yes != name else { return }
         throw ValidationError(
-            "You named server \(name), but confirmed with --yes \(yes). Check which server is off, then enter that name both times.")
+            """
+            The server's name (\(name)) and the name after --yes (\(yes)) differ. Check which server is off, then use its name in both \
+            places.
+            """
+        )
     }
 
     func run() async throws {

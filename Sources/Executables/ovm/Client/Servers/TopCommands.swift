@@ -29,7 +29,7 @@ struct ServerTopCommand: AsyncParsableCommand {
             MEM%, VCPU% and NET% show the percentage of each server's memory, virtual CPUs and bandwidth that is reserved for virtual \
             machines. "-" means that the value is unknown.
 
-            A server's virtual CPUs are its physical CPUs times the overcommit ratio in `ovm pool settings`.
+            A server has room for several virtual CPUs per physical CPU. `ovm pool settings` shows this overcommit ratio.
 
               ovm server top
               ovm server top --sort cpu
@@ -56,7 +56,7 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
             MEM% and VCPU% show the percentage of the server's memory and virtual CPUs that is reserved for each virtual machine. "-" \
             means that the virtual machine is not on any server.
 
-            A server's virtual CPUs are its physical CPUs times the overcommit ratio in `ovm pool settings`.
+            A server has room for several virtual CPUs per physical CPU. `ovm pool settings` shows this overcommit ratio.
 
               ovm vm top
               ovm vm top --sort name

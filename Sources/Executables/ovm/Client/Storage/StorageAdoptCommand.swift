@@ -52,7 +52,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             try console.show(adoption) { AdoptionText.text(of: adoption, in: name, isTrial: dryRun) }
             guard failed == 0 else {
                 Console.complain(
-                    "Some adopted files cannot be used yet, because \(failed) of the adoption tasks failed. `ovm task ls` shows why.")
+                    "The adoption is incomplete, because \(failed) of its tasks failed. `ovm task ls` shows why.")
                 throw ExitCode(1)
             }
         }
