@@ -106,7 +106,7 @@ struct RuleTests {
         #expect(decision.verdicts.map(\.name.text) == ["gamma", "beta", "alpha"])
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
-            decision.verdicts.last?.brokenRules.map(\.concession) == [
+            decision.verdicts.last?.brokenRules.map { $0.breach(on: decision.verdicts[2].name) } == [
                 "does not satisfy the soft rule \"pair\", which asks for this virtual machine to run together with db01 "
                     + "(now on server gamma)",
                 "does not satisfy the soft rule \"spread\", which asks for this virtual machine to stay apart from web01",
@@ -141,7 +141,7 @@ struct RuleTests {
         let verdicts = decision.naming(machines: { _ in false }, rules: { _ in false }).verdicts
         let texts = verdicts.flatMap { verdict in
             guard case .refused(let refusal) = verdict.finding else { return [""] }
-            return [refusal.message] + verdict.brokenRules.map(\.concession)
+            return [refusal.message] + verdict.brokenRules.map { $0.breach(on: verdict.name) }
         }
 
         #expect(texts.allSatisfy { !$0.isEmpty && !$0.contains("secret") })

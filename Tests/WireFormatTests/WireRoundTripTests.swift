@@ -206,7 +206,7 @@ struct WireRoundTripTests {
                 let restored = try coding.decode(damaged)
                 #expect(restored.digest == state.digest, "bit \(position % 8) of byte \(position)")
             } catch {
-                #expect(error.message.contains("Install the newest agent version") || error.isDamaged)
+                #expect(error.message.contains("Install the newest agent version") || error.damage != nil)
             }
         }
     }

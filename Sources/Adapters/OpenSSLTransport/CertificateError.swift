@@ -33,13 +33,15 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .chainRefused(.notVerified(_, _, let reason)):
             "The certificate could not be verified (\(reason)). Check this computer's clock, and that this pool issued the certificate."
         case .chainRefused(.wrongRole(let identity)):
-            "This server is using an operator's certificate (\(identity)). Restore the server's own certificate and key."
+            """
+            This server has the wrong certificate. It was issued to an operator (\(identity)). Restore the server's own certificate and key.
+            """
         case .chainRefused(let refusal):
             refusal.message
         case .nameRefused(let name):
             """
             The name \(name.debugDescription) is neither an IP address nor a valid DNS name (letters, digits, hyphens and dots). \
-            To use another address for this server, add `--query HOST:PORT`.
+            Clients need a valid address for this server. Set one with `--query HOST:PORT`.
             """
         case .keyFileUnsafe(let path, let reason):
             """

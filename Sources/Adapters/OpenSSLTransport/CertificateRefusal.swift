@@ -53,8 +53,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             "The other side presented an operator's certificate (\(identity)) instead of a server certificate."
         case .otherKey:
             """
-            The TLS key at this address has changed. Somebody may be intercepting the connection. A new key is normal only if the server \
-            was removed from the pool or has joined again. In that case, use another server's address.
+            The TLS key at this address has changed. If the server was removed from the pool earlier, that is expected, and you can use \
+            another server's address. If the server was never removed, somebody may be intercepting the connection.
             """
         case .unknownServer(let identity):
             """

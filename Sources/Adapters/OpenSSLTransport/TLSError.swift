@@ -48,7 +48,10 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .protocolViolated(let queue):
             "Invalid TLS data arrived\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
         case .tooMuchBuffered(let limit):
-            "The TLS connection was closed, because more than \(limit) bytes were waiting to be read. Check the load of both servers."
+            """
+            The TLS connection was closed, because the receiver read too slowly (over \(limit) bytes were waiting). Check the receiver's \
+            load.
+            """
         case .configurationRefused(let error):
             error.message
         case .authoritiesUnreadable(let path, let queue):

@@ -85,7 +85,7 @@ extension FactsDocument {
         let known = Set(cards.map(\.name))
         for bridge in bridges {
             guard bridge.cards.count <= SimulatedHostLimits.listedItems, bridge.cards.allSatisfy(known.contains) else {
-                throw DocumentFault("the bridge \(bridge.name) uses a card that is missing from `cards`")
+                throw DocumentFault("the bridge \(bridge.name) uses a network card that is not listed in `cards`")
             }
         }
         return bridges.map { NetworkBridge(name: $0.name, cards: $0.cards) }

@@ -51,9 +51,9 @@ enum SystemText {
     /// This server as the subject of a sentence. A failed task does not show its server, and the engines do not know the server's name.
     static var thisServer: String {
         var buffer = [CChar](repeating: 0, count: 256)
-        guard gethostname(&buffer, 255) == 0 else { return "The host that ran the task" }
+        guard gethostname(&buffer, 255) == 0 else { return "The server that ran the task" }
         let name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        return "The host \(name)"
+        return "Server \(name)"
     }
 
     /// Returns the meaning of an `errno` value, for example "No space left on device". This function is thread-safe.

@@ -25,17 +25,17 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
             let wire = try WirePoolSnapshot(serializedBytes: data, options: PeerFrameCoding.decodingOptions)
             guard wire.version <= WireVersion.snapshot else {
                 throw WireError(
-                    "The snapshot has version \(wire.version), but this agent supports only version \(WireVersion.snapshot).",
+                    "Its format has version \(wire.version), but this agent supports only version \(WireVersion.snapshot).",
                     isNewer: true)
             }
             if wire.holdsUnknownFields { throw WireError.unknownField }
             let state = try PoolState(restoring: wire.model())
-            guard state.digest == wire.digest else { throw WireError("Its checksum is wrong.") }
+            guard state.digest == wire.digest else { throw WireError("The checksum is wrong.") }
             return state
         } catch let error as WireError where error.isNewer {
             throw PoolStateDecodingError(
                 message: """
-                    The copy of the pool's state was written by a newer agent. \(error.message) \
+                    The pool data was written by a newer agent. \(error.message) \
                     Install the newest agent version on this server, then start the agent again.
                     """)
         } catch let error as WireError {
@@ -43,11 +43,11 @@ package struct WireSnapshotCoding: SnapshotEncoding, PoolStateDecoding {
         } catch let error as PoolStateRestoringError {
             throw refusal(error.message)
         } catch {
-            throw refusal("It cannot be decoded.")
+            throw refusal("The data cannot be decoded.")
         }
     }
 
     private func refusal(_ cause: String) -> PoolStateDecodingError {
-        PoolStateDecodingError(message: "The copy of the pool's state is damaged. \(cause)", isDamaged: true)
+        PoolStateDecodingError(damage: cause)
     }
 }

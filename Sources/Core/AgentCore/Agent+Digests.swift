@@ -96,8 +96,8 @@ extension Agent {
                 .notice(
                     .error,
                     """
-                    Server \(name) has different pool data than this server, at log entry \(index). An agent stops itself if its data is \
-                    wrong. Run `journalctl -u ovm-agent` on \(name), and look for repair steps.
+                    Server \(name) and this server have different pool data at log entry \(index). If \(name) has the wrong data, its \
+                    agent will stop and log the repair steps. Check with `journalctl -u ovm-agent` on \(name).
                     """))
         }
     }

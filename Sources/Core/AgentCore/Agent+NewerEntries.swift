@@ -36,8 +36,8 @@ extension Agent {
             .notice(
                 .error,
                 """
-                This agent cannot read log entry \(entry.index) from server \(serverName(sender)). \(entry.cause) Install the newest agent \
-                version on this server, or the agent may exit soon.
+                Server \(serverName(sender)) sent a log entry that this agent cannot read (entry \(entry.index)). \(entry.cause) This \
+                agent may exit soon. Install the newest agent version here.
                 """))
     }
 

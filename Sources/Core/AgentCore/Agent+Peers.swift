@@ -83,9 +83,9 @@ extension Agent {
                 .warning,
                 """
                 This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check the \
-                network between the servers. If the network works and `ovm server ls` on another server shows a master, \(name) must join \
-                the pool again. In that case, run `ovm server remove \(name)` on the master. Then run `ovm pool join` on \(name), with an \
-                empty data directory.
+                network between the servers. If the network works, check whether the other servers have a master (`ovm server ls`). If \
+                they do, \(name) must join the pool again. To do that, run `ovm server remove \(name)` on the master. Then run `ovm pool \
+                join` on \(name), with an empty data directory.
                 """))
     }
 

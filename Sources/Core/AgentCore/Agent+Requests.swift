@@ -105,7 +105,7 @@ extension Agent {
         guard mayForward(entry, sender) else {
             let name = serverName(sender)
             let requester = if case .server(let id) = entry.principal { "server \(serverName(id))" } else { entry.principal.description }
-            let text = "A command from server \(name) was refused, because \(name) is not allowed to send it on behalf of \(requester)."
+            let text = "Server \(name) sent a request in the name of \(requester). This is not allowed, so the request was refused."
             effects.append(.notice(.warning, text))
             return
         }
@@ -276,7 +276,7 @@ extension Agent {
         }
     }
 
-    private var noMasterCause: String { "no Server Pool Master was found in time" }
+    private var noMasterCause: String { "the agent could not find a Server Pool Master in time" }
     private var noSessionCause: String { session.loggedObstacle ?? noMasterCause }
     private var unknownCause: String { "the Server Pool Master did not confirm the change in time, but may still apply it" }
 }

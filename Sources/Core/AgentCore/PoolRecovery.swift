@@ -33,10 +33,7 @@ package struct PoolRecovery: Sendable {
         var base = PoolState()
         if let snapshot = stored.snapshot {
             do throws(PoolStateDecodingError) { base = try decoder.decode(snapshot.data) } catch {
-                throw .unreadable(
-                    error.message
-                        + (error.isDamaged
-                            ? " This server cannot recover the pool. Run `ovm pool recover` on another surviving server." : ""))
+                throw .unreadable(error.ofStoredSnapshot(advice: "Run `ovm pool recover` on another surviving server instead.").message)
             }
         }
         let state = base.preview(of: stored.entries)

@@ -15,7 +15,7 @@ extension PoolStateDecoding {
             return state.appliedIndex == snapshot.index
                 ? nil : "The data should end at log entry \(snapshot.index), but ends at entry \(state.appliedIndex)."
         } catch {
-            return error.message
+            return error.damage ?? error.message
         }
     }
 }
@@ -24,19 +24,29 @@ extension PoolStateDecoding {
 package struct PoolStateDecodingError: Error, Hashable, Sendable {
     /// The cause. It has advice only if that is right for all snapshots, also for one that another server has sent.
     package let message: String
-    package let isDamaged: Bool
+    /// The finding, as a sentence. Nil if the snapshot is not damaged, but comes from a newer agent.
+    package let damage: String?
 
-    package init(message: String, isDamaged: Bool = false) {
+    package init(message: String) {
         self.message = message
-        self.isDamaged = isDamaged
+        damage = nil
     }
 
-    /// The error with the advice for a snapshot in this server's own database.
+    package init(damage: String) {
+        message = "The pool data is damaged. \(damage)"
+        self.damage = damage
+    }
+
+    /// The error for a snapshot in this server's own database.
+    func ofStoredSnapshot(advice: String) -> PoolStateDecodingError {
+        guard let damage else { return self }
+        return PoolStateDecodingError(message: "This server's copy of the pool data is damaged. \(advice) Details: \(damage)")
+    }
+
     var ofStoredSnapshot: PoolStateDecodingError {
-        guard isDamaged else { return self }
-        let advice = """
-            If the pool has other servers, remove the local server from the pool. Then join it again with a new data directory.
-            """
-        return PoolStateDecodingError(message: "\(message) \(advice)")
+        ofStoredSnapshot(
+            advice:
+                "If the pool has other servers, remove this server from the pool. Then run `ovm pool join` here, with a new data directory."
+        )
     }
 }

@@ -61,9 +61,9 @@ extension Agent {
         if server.storage != identity.storage {
             halt(
                 """
-                This server (\(server.name)) joined the pool with a different data directory. If that directory is lost, go to another \
-                server and run `ovm server remove \(server.name)`. Then, on \(server.name), run `ovm pool join` with an empty data \
-                directory.
+                This data directory is not the one with which server \(server.name) joined the pool. Start the agent with the original \
+                directory. If that directory is lost, run `ovm server remove \(server.name)` on another server. Then, on \(server.name), \
+                run `ovm pool join` with an empty data directory.
                 """, &effects)
             return false
         }
@@ -75,7 +75,7 @@ extension Agent {
         if session.wasOpened || session.number != nil, server.run != identity.run {
             halt(
                 """
-                Another agent runs as server \(server.name) and has connected to the pool, so this agent stops. \
+                This agent is stopping, because another agent has connected to the pool under the same name, \(server.name). \
                 This server or its data directory was probably copied. Find out which of the two servers is the original. \
                 Switch the copy off, then restart the agent on the original.
                 """, &effects)
@@ -126,8 +126,9 @@ extension Agent {
                 .notice(
                     .warning,
                     """
-                    The service \(restorer.name) is enabled on this server. It could start virtual machines outside the pool's control. So \
-                    the pool will block this server when its agent next connects. Disable the service now: `\(command)`.
+                    The service \(restorer.name) is enabled on this server. It could start virtual machines outside the pool's control. \
+                    Disable the service now: `\(command)`. Otherwise, the pool will stop using this server after the agent's next restart \
+                    or reconnection.
                     """))
         }
     }

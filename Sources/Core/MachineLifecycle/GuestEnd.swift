@@ -69,7 +69,7 @@ extension VirtualMachine {
             if let sighting {
                 step.endPlacement(
                     .off(.failed), task: .failed,
-                    cause: PoolLimits.bounded("\(cause) The virtual machine was not restarted, because \(sighting)."))
+                    cause: PoolLimits.bounded("\(cause) The pool did not restart the machine, because \(sighting)."))
             } else {
                 step.restart(placement, cause: cause)
             }

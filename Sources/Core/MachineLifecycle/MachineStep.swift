@@ -168,12 +168,12 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                The pool was rebuilt without server \(name) (`ovm pool recover`). Make sure that \(name) is switched off. Then run `ovm \
-                server declare-dead \(name)` and `ovm server remove \(name)`. Afterwards, \(name) can join again with an empty data \
+                An earlier `ovm pool recover` has excluded server \(name) from the pool. Make sure that \(name) is switched off. Then run \
+                `ovm server declare-dead \(name)` and `ovm server remove \(name)`. Afterwards, \(name) can join again with an empty data \
                 directory.
                 """
         }
-        let start = "Start the agent of server \(name) (`systemctl start ovm-agent`)"
+        let start = "Make sure that the agent runs on server \(name) (`systemctl start ovm-agent`)"
         return hasMaster
             ? "\(start). If \(name) cannot be repaired soon, switch it off and run `ovm server declare-dead \(name)`." : "\(start)."
     }

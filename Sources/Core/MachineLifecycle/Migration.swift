@@ -106,7 +106,7 @@ extension VirtualMachine {
         guard let migration, migration.session == agent.session, let source = placement?.server else { return .wait }
         func failed(_ cause: String) -> NextStep { NextStep(report: .migration(.failed(cause: cause))) }
         if agent.isStopping {
-            var step = failed("The agent of the target server is being stopped.")
+            var step = failed("The agent of the target server was shutting down.")
             step.isCancelling = attempts.underWay != nil
             return step
         }

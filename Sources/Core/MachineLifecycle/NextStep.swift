@@ -127,8 +127,8 @@ extension VirtualMachine {
         case .stop, .reboot: return insist(on: .unpause(domain: domain.domain), attempts, agent)
         case .unpause: return nextUnpauseStep(domain, attempts)
         case .start, .pause: return .report(.paused)
-        case .suspend: return failed("The guest was already paused. Unpause it, then suspend it.")
-        case .migrate: return failed("The guest was already paused. Unpause it, then migrate it.")
+        case .suspend: return failed("The cause is that the guest is paused. Unpause it, then try again.")
+        case .migrate: return failed("The cause is that the guest is paused. Unpause it, then try again.")
         case .resize: return nextStepOfPausedResize(domain, attempts)
         case .changeDevice: return nextStepOfPausedDevice(attempts)
         case nil: return .wait

@@ -29,7 +29,7 @@ extension VirtualMachine {
     package func serverHeard(_ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let order = placement?.order, order.task != nil || order.isWaiting else { return step }
-        let cause = "Server \(step.server.name) is carrying out the \(order.action.noun) of the virtual machine."
+        let cause = "Server \(step.server.name) is reachable again, so the \(order.action.noun) of the virtual machine continues."
         step.proceed(cause: cause)
         guard order.isWaiting else { return step }
         step.machine.placement?.order?.isWaiting = false

@@ -41,7 +41,7 @@ extension VirtualMachine {
         if former.end != nil || step.machine.placement?.order?.status != nil {
             if wasUnknown { step.explain("Server \(server.name) is reachable again, so the machine's status is no longer Unknown.") }
         } else if wasUnknown {
-            let state = isPaused ? "The guest is paused there." : "The virtual machine kept running."
+            let state = isPaused ? "It reports that the guest is paused." : "The virtual machine kept running."
             step.explain("Server \(server.name) is reachable again. \(state)")
         } else if isPaused {
             step.explain("The guest is paused on server \(server.name).")
@@ -104,7 +104,7 @@ extension VirtualMachine {
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "The guest no longer runs. A suspend or migration failed, and the guest could not continue afterwards. \(failure)"
+                "A suspend or migration failed, and the guest has not run since. \(failure)"
             )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The virtual machine was stopped for a reboot.") }
@@ -125,7 +125,7 @@ extension VirtualMachine {
             return (.startFailed, "The \(placement.image == nil ? "start" : "resume") failed. \(failure)")
         }
         // The unmanaged domain appeared after the decision to start, and before the start.
-        if let sighting = agent.sighting { return (.startFailed, "The virtual machine was not started, because \(sighting).") }
+        if let sighting = agent.sighting { return (.startFailed, "The pool did not start the machine, because \(sighting).") }
         guard attempts.hasBuilt, placement.session == agent.session else {
             return (.startInterrupted, MachineStopReason.startInterrupted.sentence)
         }
@@ -139,7 +139,7 @@ extension MachineStep {
         switch (machine.placement?.order?.action, isPaused) {
         case (.start, _):
             switch former {
-            case .notStarted(.restart): endTask(.done, cause: "The virtual machine runs again on server \(server.name).")
+            case .notStarted(.restart): endTask(.done, cause: "The virtual machine has restarted on server \(server.name).")
             case .notStarted(.migration): endTask(.done, cause: "The virtual machine runs on server \(server.name) now.")
             default: endTask(.done, cause: "The virtual machine runs on server \(server.name).")
             }

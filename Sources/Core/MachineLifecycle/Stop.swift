@@ -42,8 +42,8 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle), because it is \(status.rawValue). If the machine were \(participle) now, \
-            its saved memory would be lost. \(advice), or discard the saved memory (`ovm vm stop \(name) --force`).
+            Virtual machine \(name) was not \(participle), because it is \(status.rawValue) and would lose its saved memory. \(advice), \
+            then try again. To discard the saved memory instead, run `ovm vm stop \(name) --force`.
             """)
     }
 
@@ -52,7 +52,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        let remains = failure.map { "Its memory image is now useless but remains on server \(name). \($0)" }
+        let remains = failure.map { "The memory image is no longer needed, but server \(name) could not delete it. \($0)" }
         step.forget(image, remains ?? "Server \(name) has deleted the memory image.")
         return step
     }
@@ -64,7 +64,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forget(
-            image, "Its memory image is now useless but was not deleted, because server \(servers[image.server].name) \(event).")
+            image, "The memory image is no longer needed. It was not deleted, because server \(servers[image.server].name) \(event).")
         return step
     }
 
@@ -101,9 +101,9 @@ extension MachineStep {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
         guard server.isHeard else {
-            return forget(image, "Its memory image is now useless but was not deleted, because server \(server.name) is unreachable.")
+            return forget(image, "The memory image is no longer needed. It was not deleted, because server \(server.name) is unreachable.")
         }
-        explain("Server \(server.name) is deleting the memory that was saved when the machine was suspended.")
+        explain("A stop was requested for the suspended machine, so server \(server.name) is deleting its saved memory.")
     }
 
     fileprivate mutating func forget(_ image: SuspendedImage, _ rest: String) {
@@ -113,8 +113,7 @@ extension MachineStep {
         note(
             .machineImageDiscarded,
             """
-            The suspended virtual machine \(machine.name) was stopped, so its memory image on \(image.storage(servers)) is no longer \
-            needed. \(rest)
+            The suspended virtual machine \(machine.name) was stopped. It had a memory image on \(image.storage(servers)). \(rest)
             """)
     }
 }

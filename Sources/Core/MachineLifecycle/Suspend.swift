@@ -33,7 +33,7 @@ extension VirtualMachine {
     func nextSuspendStep(_ domain: DomainReport, _ attempts: Attempts, _ agent: AgentView) -> NextStep {
         guard let task, case .suspend(let image, let isWhole)? = placement?.order?.action else { return .wait }
         // The guest has continued, so nobody may resume from its image.
-        if isWhole { return .report(.failed(task, cause: "The guest was suspended, but resumed unexpectedly.")) }
+        if isWhole { return .report(.failed(task, cause: "The guest woke up unexpectedly after its memory was saved.")) }
         let file = DomainImage(image, of: id, named: name, pool: agent.pool)
         return once(
             .suspend(domain: domain.domain, to: file), attempts,

@@ -150,7 +150,7 @@ extension PlacementRefusal {
                 return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
             }
             return """
-                Detach the disk from \(holder.name) (`ovm vm disk detach`), or stop \(holder.name) first: `ovm vm stop \(holder.name)`. \
+                Either detach the disk from \(holder.name) (`ovm vm disk detach`), or stop \(holder.name) (`ovm vm stop \(holder.name)`). \
                 If the guests share a cluster file system on this disk, set the disk's access mode to `w!` in both vm.cfg files.
                 """
         case .diskElsewhere(let path, _):
@@ -163,7 +163,8 @@ extension PlacementRefusal {
                 \(Self.adviceAboutSharing(path)) If only one server has the disk, assign the machine to that server: \
                 `ovm vm set \(machine) --preferred SERVER`.
                 """
-        case .seenOutside(let copy): return "Run `xl shutdown \(copy.domain)` on server \(copy.name), then try again."
+        case .seenOutside(let copy):
+            return "To stop the unmanaged domain, run `xl shutdown \(copy.domain)` on server \(copy.name). Then try again."
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
@@ -184,8 +185,7 @@ extension PlacementRefusal {
         guard !StoragePath.isBelow(path, "/dev") else {
             return
                 """
-                The pool accepts a SAN disk that is connected to several servers. To list a server's SAN disks, run `ovm server show \
-                SERVER`.
+                If the disk is on a SAN, use the path that `ovm server show SERVER` lists for it.
                 """
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path

@@ -79,7 +79,7 @@ extension PlacementRefusal {
             status == .poweredOff || status == .error ? ", or \(change): `ovm vm edit \(machine)`." : "."
         }
         switch self {
-        case .inMaintenance: return "A manager can end the maintenance: `ovm server maintenance off \(server)`."
+        case .inMaintenance: return "A manager can take \(server) out of maintenance: `ovm server maintenance off \(server)`."
         case .imageNotReached(let image):
             let advice = image.root.map { "Mount \($0) on a running server" } ?? "Make server \(image.name) available again"
             return "\(advice), \(discard)"
@@ -94,15 +94,17 @@ extension PlacementRefusal {
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
             return """
-                If the storage is not mounted, mount it. Otherwise make a new disk from the file with `ovm disk import`. \
-                Then detach the old disk, and attach the new one.
+                If the path belongs to a storage folder, check that the folder is mounted. If the file is elsewhere, import it with `ovm \
+                disk import`, and attach the new disk in place of the old one.
                 """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended:
             return "The machine needs a server with CPUs like those on which it was suspended. Add such a server, \(discard)"
-        case .processorDiffers, .hypervisorOlder:
-            return "Only a running machine has this restriction. After a stop, \(machine) can start on server \(server)."
+        case .processorDiffers:
+            return "A running machine cannot migrate to such CPUs. If you stop \(machine), it can start on server \(server)."
+        case .hypervisorOlder:
+            return "A running machine cannot migrate to an older Xen. If you stop \(machine), it can start on server \(server)."
         case .storageNotShared:
             return "To migrate \(machine), first replace that disk with a copy in a shared repository."
                 + " `ovm storage ls` lists the repositories."

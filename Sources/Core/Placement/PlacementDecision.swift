@@ -168,7 +168,7 @@ package enum PlacementRefusal: Hashable, Sendable {
     private static let namedFeatures = 8
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
-        if let vendor = gap.vendor { return "has \(vendor) CPUs, but the guest needs the same CPU vendor as on server \(server)" }
+        if let vendor = gap.vendor { return "has \(vendor) CPUs, but the CPUs of server \(server) are from another vendor" }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
         return "lacks CPU features that the machine may need (\(names))"
@@ -177,7 +177,11 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The reason with its figures, as a text that follows a server's name.
     package var message: String {
         switch self {
-        case .seenOutside(let sighting): "is excluded like all servers, because \(sighting.words)"
+        case .seenOutside(let sighting):
+            """
+            cannot run the machine, because the machine is running outside the pool's control (domain \(sighting.domain) on server \
+            \(sighting.name))
+            """
         case .notPreferred: "is not a preferred server of this virtual machine"
         case .leftOut: "is ignored, as you requested"
         case .inMaintenance: "is in maintenance"

@@ -91,18 +91,18 @@ package struct RuleConflict: Hashable, Sendable {
     /// The command that lifts the refusal. Nil if the reader may not see the rule.
     package var cure: String? { rule.map { "To allow an exception, make the rule soft: `ovm rule set \($0) --soft`." } }
 
-    /// The broken soft rule, as a text that follows a server's name.
-    package var concession: String {
-        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "one of the soft placement rules"
-        guard let machines, let partners else { return "does not satisfy \(rule)" }
+    /// The broken soft rule and the reason, as a text that follows "breaks".
+    package func breach(on server: ServerName) -> String {
+        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"
+        guard let machines, let partners else { return rule }
         switch kind {
-        case .antiAffinity: return "also hosts \(machines), which breaks \(rule)"
-        case .affinity: return "does not host \(partners), which breaks \(rule)"
+        case .antiAffinity: return "\(rule), because \(server) hosts \(machines)"
+        case .affinity: return "\(rule). That rule keeps the machine together with \(partners)"
         }
     }
 
     /// The names of the machines. Nil if the reader may not see them.
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more machine\(count > 2 ? "s" : "")" : "\($0)" } }
     /// The machines, with the server if there is only one machine. Several machines may be on several servers.
-    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " (now on server \($0))" } ?? "" : "") } }
+    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " (which is on server \($0))" } ?? "" : "") } }
 }

@@ -210,7 +210,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                Account \(other.name) already has this SSO identity. Remove the identity from that account first: \
+                This SSO identity already belongs to another account, \(other.name). Remove the identity from \(other.name) first: \
                 `ovm account set \(other.name) --sso ''`.
                 """)
         }

@@ -15,7 +15,7 @@ package struct AuthorityRecord: Hashable, Sendable {
 extension PoolState {
     mutating func rotateAuthority(_ entry: PoolEntry) -> CommandResult {
         authority.wantedSince = appliedIndex
-        note(entry, .pool, pool?.name ?? "", .authorityWanted, "The pool's certificate authority will be replaced.")
+        note(entry, .pool, pool?.name ?? "", .authorityWanted, "The pool has begun to replace its certificate authority.")
         return .none
     }
 

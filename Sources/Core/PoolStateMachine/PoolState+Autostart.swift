@@ -95,7 +95,7 @@ extension PoolState {
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return (
-            "\(cause) There is also room for only \(room.virtualCPUs) virtual CPUs.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
+            "\(cause) The \(needs.virtualCPUs) virtual CPUs do not fit either.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
         )
     }
 
@@ -104,7 +104,7 @@ extension PoolState {
         guard definition.startsWhenReady, let excess = excess(of: definition.requirements, preferring: preferred) else { return }
         throw Refused(
             .noServerFits,
-            "\(excess.cause) Use at most `\(excess.option)`. To create \(definition.name) without starting it, omit `--start`.")
+            "\(excess.cause) Either use `\(excess.option)`, or omit `--start` to create \(definition.name) without starting it.")
     }
 
     /// The reason why a disk keeps the machine from its start, wherever it is. Nil if all of its volumes are complete.

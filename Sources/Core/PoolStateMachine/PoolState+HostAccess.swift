@@ -41,7 +41,7 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may use \(Self.list(foreign)) as a disk. These settings also need an administrator: \
+                Only an administrator may use \(Self.list(foreign)) as a disk. The same applies to the following settings: \
                 \(Self.list(settings)). Ask an administrator to make this change.
                 """)
         }
@@ -54,8 +54,7 @@ extension PoolState {
         } else {
             cure =
                 """
-                Ask an administrator to attach the disk. An administrator can also allow a folder for all users: `ovm pool set --release \
-                PATH`.
+                Ask an administrator to attach the disk, or to release its folder for use by all users: `ovm pool set --release PATH`.
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")

@@ -146,8 +146,10 @@ extension PoolState {
         }
         let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
         let comparison = others.isEmpty ? "" : ", compared with \(Self.enumeration(others))"
-        let flaws = shown.verdicts.first.map { best in best.brokenRules.map { "server \(best.name) \($0.concession)" } } ?? []
-        let broken = flaws.isEmpty ? "" : ". However, " + flaws.joined(separator: ". In addition, ")
+        let flaws = shown.verdicts.first.map { best in
+            best.brokenRules.map { ". The start on \(best.name) breaks \($0.breach(on: best.name))" }
+        }
+        let broken = flaws?.joined() ?? ""
         return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken)"
     }
 
@@ -214,9 +216,9 @@ extension PoolState {
         let limits = machine.requirements
         let excess: String? =
             if new.memory > limits.maximumMemory {
-                "at most \(limits.maximumMemory) of memory, not \(new.memory)"
+                "\(limits.maximumMemory) of memory, but the request has \(new.memory)"
             } else if new.virtualCPUs > limits.maximumVirtualCPUs {
-                "at most \(limits.maximumVirtualCPUs) virtual CPUs, not \(new.virtualCPUs)"
+                "\(limits.maximumVirtualCPUs) virtual CPUs, but the request has \(new.virtualCPUs)"
             } else {
                 nil
             }
@@ -224,8 +226,8 @@ extension PoolState {
         throw Refused(
             .machineStateForbids,
             """
-            While virtual machine \(machine.name) runs, it can have \(excess). \
-            Stop the machine (`ovm vm stop \(machine.name)`), then repeat the change.
+            Virtual machine \(machine.name) was started with a limit of \(excess). To raise the limit, stop the machine (`ovm vm stop \
+            \(machine.name)`), then repeat the change.
             """)
     }
 

@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                You can allow at most \(PoolLimits.releasedPaths) paths for the disks of users. To shorten the list, allow a parent folder \
-                (`--release`) and remove the paths inside it (`--unrelease`).
+                At most \(PoolLimits.releasedPaths) paths can be released for use by all users. Take some paths off the list first: `ovm \
+                pool set --unrelease PATH`.
                 """)
         }
     }

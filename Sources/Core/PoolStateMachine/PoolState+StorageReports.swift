@@ -153,8 +153,8 @@ extension StorageFindings {
         let names = members.map(\.name) + [contents?.machine?.name ?? ""]
         guard members.count <= PoolLimits.packageMembers, names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
             return """
-                The OVA file has more than \(PoolLimits.packageMembers) disk images, or a file or machine name longer than \
-                \(PoolLimits.factBytes) bytes. Upload the disk images one by one.
+                The OVA file exceeds one of two limits: \(PoolLimits.packageMembers) disk images, and \(PoolLimits.factBytes) bytes for \
+                each name. Upload the disk images one by one.
                 """
         }
         return nil

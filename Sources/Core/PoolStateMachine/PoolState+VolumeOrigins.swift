@@ -70,7 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    A copy of \(original.mention) must be \(original.kind.nounWithArticle), not \(definition.kind.nounWithArticle).
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). It can only be copied to another \
+                    \(original.kind.noun).
                     """)
         }
         let wanted = size ?? original.size
@@ -98,8 +99,8 @@ extension PoolState {
         throw Refused(
             .volumeInUse,
             """
-            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), and the repository \
-            cannot copy a disk that is in use. \
+            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), and on this storage a \
+            disk cannot be copied while it is in use. \
             \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
             """)
     }

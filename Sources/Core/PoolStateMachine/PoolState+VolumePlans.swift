@@ -84,7 +84,12 @@ extension PoolState {
         let path = path(of: volume)
         guard volumes.at(path) == nil else {
             throw Refused(
-                .volumeNameTaken, "Another disk or ISO file already has the path \(PoolLimits.bounded(path)). Choose a different name.")
+                .volumeNameTaken,
+                """
+                With this name, the file would be \(PoolLimits.bounded(path)). Another disk or ISO file already has that path. Choose a \
+                different name.
+                """
+            )
         }
         guard !isAdopted, !machines.conflicting(with: MachineDisk(path, .write)).isEmpty else { return }
         throw Refused(

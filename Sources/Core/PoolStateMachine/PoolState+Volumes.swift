@@ -169,7 +169,7 @@ extension PoolState {
         let news =
             isApproved
             ? "\(volume.subject) is now approved, so every account may use it."
-            : "\(volume.subject) is no longer approved, so it is private to its owner and its group."
+            : "\(volume.subject) is no longer approved for use by every account."
         note(entry, volume, .volumeChanged, news)
     }
 

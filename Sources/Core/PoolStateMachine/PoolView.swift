@@ -56,7 +56,9 @@ package struct PoolView: Sendable {
         var shown = server
         shown.strays = server.strays.filter { machine($0.machine) != nil }
         shown.death = server.death.map { DeathDeclaration(boot: $0.boot, ended: []) }
-        if server.obstacle != nil { shown.obstacle = "Ask an administrator why server \(server.name) cannot connect to the pool." }
+        if server.obstacle != nil {
+            shown.obstacle = "Server \(server.name) cannot connect to the pool. Only an administrator can see why."
+        }
         return shown
     }
 

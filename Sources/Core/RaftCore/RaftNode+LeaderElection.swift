@@ -388,7 +388,7 @@ extension RaftNode {
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
             let fault = "This server cannot write to its data directory, because the disk does not respond. Check the disk."
-            return effects.append(.notice("\(fault) This server is the only voting server, so it remains the master."))
+            return effects.append(.notice("\(fault) No other server can take over as master, because this is the only voting server."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

@@ -331,7 +331,7 @@ extension RaftNode {
     /// follower has ended.
     mutating func reportLostEntries(to position: Int) {
         let peer = leading.peers[position]
-        let loss = "has lost pool data. It had stored the pool's log up to entry \(peer.matchIndex), but its log is now shorter."
+        let loss = "has lost pool data. Its copy of the pool's log used to reach entry \(peer.matchIndex), but now ends earlier."
         effects.append(.peerNotice(peer.server, loss))
         emit(.entriesLost(matchIndex: peer.matchIndex), to: peer.server)
     }

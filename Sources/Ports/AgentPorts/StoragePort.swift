@@ -82,7 +82,7 @@ package enum StorageError: Error, Hashable, Sendable {
             "The pool database \(path) cannot grow, because its file system is full. Free some space, then restart the agent."
         case .inputOutput(let path, let code):
             """
-            The disk refused a write to the pool database \(path) (SQLite code \(code)). \
+            This server could not write to the pool database \(path) (SQLite code \(code)). \
             This server's copy of the database may be incomplete. Check the disk, then restart the agent.
             """
         case .refusedBefore(let path, let mark):

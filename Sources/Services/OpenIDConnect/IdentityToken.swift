@@ -95,7 +95,7 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         case .algorithmRefused: "The identity provider did not sign its ID token with RS256 or ES256."
         case .unknownKey: "The ID token is signed with a key that the identity provider has not published."
         case .wrongSignature: "The ID token from the identity provider has a wrong signature."
-        case .otherIssuer: "The ID token comes from a different issuer than the server's sso.json names."
+        case .otherIssuer: "The ID token's issuer does not match `issuer` in the server's sso.json."
         case .otherAudience: "The ID token is meant for another application (it does not match `clientID` in the server's sso.json)."
         case .noSubject: "The subject in the ID token is empty, or longer than 255 bytes."
         case .expired: "The ID token has expired, or the clocks of this server and the identity provider differ."

@@ -108,7 +108,7 @@ struct KnownProvider: Sendable {
             switch error.kind {
             case .temporary: throw .unavailable(cause: SentenceText.of(opening, cause: error.cause))
             case .untrusted:
-                let hint = "A private certificate authority is trusted only if `authorities` in sso.json names its PEM file."
+                let hint = "If the provider uses a private CA, sso.json needs the CA's PEM file in the setting `authorities`."
                 throw .unsuitable(cause: "\(opening). \(SentenceText.of(error.cause)) \(hint)")
             case .authoritiesUnreadable: throw .notConfigured(cause: SentenceText.of(error.cause))
             }

@@ -79,7 +79,7 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
         guard issuer.utf8.count <= Self.longestText else { return "`issuer` is longer than \(Self.longestText) bytes" }
         guard let address = WebAddress(issuer) else { return "`issuer` is not an HTTPS address" }
         guard !issuer.contains("?") else { return "`issuer` must not contain a question mark" }
-        guard Self.isPlain(clientID) else { return "`clientID` must have 1 to \(Self.longestText) visible characters" }
+        guard Self.isPlain(clientID) else { return "`clientID` must be one word of 1 to \(Self.longestText) ASCII characters" }
         if address.isEncrypted, let authorities, !authorities.hasPrefix("/") { return "the setting `authorities` is not an absolute path" }
         guard (scopes ?? []).allSatisfy(Self.isPlain) else {
             return "each entry of `scopes` must be one word of 1 to \(Self.longestText) ASCII characters"

@@ -45,7 +45,7 @@ extension PeerNetwork: TransferPort {
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             throw TransferFailure(
-                "Server \(peer.name) has the invalid address \(peer.address). Report this as a bug in ovm.")
+                "The pool's address for server \(peer.name) (\(peer.address)) is not in the form HOST:PORT. Report this as a bug in ovm.")
         }
         guard board.sending < configuration.limits.transfers else {
             throw TransferFailure(
@@ -92,7 +92,7 @@ extension PeerNetwork: TransferPort {
             try await withTaskCancellationHandler {
                 try await opened.futureResult.get()
             } onCancel: {
-                stream.close(TransferFailure("The transfer was cancelled before it began."))
+                stream.close(TransferFailure("The migration was cancelled."))
             }
         } catch let failure as TransferFailure {
             throw failure
@@ -126,7 +126,8 @@ extension PeerNetwork: TransferPort {
         let attempt = TransferAttempt(machine: transfer.machine, epoch: transfer.epoch)
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
         guard board.awaited[attempt] == nil else {
-            throw TransferFailure("The target server refused a duplicate request for this migration. Start a new migration.")
+            throw TransferFailure(
+                "The target server has already seen this attempt, and an attempt cannot be repeated. Start a new migration.")
         }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
@@ -145,7 +146,7 @@ extension PeerNetwork: TransferPort {
             return try await withTaskCancellationHandler {
                 try await met.futureResult.get()
             } onCancel: {
-                met.fail(TransferFailure("The transfer was cancelled before it began."))
+                met.fail(TransferFailure("The migration was cancelled."))
             }
         } catch {
             throw error as? TransferFailure ?? TransferFailure(Self.explain("The transfer failed", error))
@@ -211,7 +212,7 @@ extension PeerNetwork: TransferPort {
         let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
-                network.refuse(id, stream, "The preparations for the migration were not complete within \(patience.components.seconds) s.")
+                network.refuse(id, stream, "The migration did not begin within \(patience.components.seconds) s.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

@@ -31,13 +31,13 @@ enum PeerRefusal: Error, Hashable, Sendable {
             "server \(name) reports that `ovm pool recover` has locked this agent out of the pool"
         case .anotherGeneration(false, let name):
             """
-            it came from server \(name), but the pool was rebuilt without that server (`ovm pool recover`). The log on \(name) explains \
+            it came from server \(name), which an earlier `ovm pool recover` has excluded from the pool. The log on \(name) explains \
             how to rejoin the pool
             """
         case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
-        case .unreadableFrame(let reason): "this agent received a message that it cannot read. \(reason)"
+        case .unreadableFrame(let reason): "the cause was an unreadable message on that connection. \(reason)"
         case .introducedWrongly: "the other side sent an unexpected message, or claimed to be a different server"
         case .tooManyConsoles: "this agent refused to open another console, because too many are open"
         case .tooOld(let version, let oldest):

@@ -119,8 +119,8 @@ extension PoolRecover {
         return """
             Recover the pool only if at least half of the voting servers are permanently lost.
 
-            If several servers are left, use the one with the newest data:
-              Run `ovm pool recover` on each server. Note its term and index, then press Enter to cancel.
+            If several servers are left, run this command on each of them to find the newest data:
+              Each server prints two numbers at this prompt, term and index. Note them, then press Enter to cancel.
               Recover only on the server with the highest term. If the terms are equal, choose the highest index.
               This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
 
@@ -129,7 +129,7 @@ extension PoolRecover {
               The virtual machines on those servers (\(recovery.machinesElsewhere) in total) stay Unknown until you declare the \
             servers dead.
               Switch those servers off before you continue. Otherwise a virtual machine could run twice and corrupt its disks.
-              Never start the agents of those servers with their old data.
+              Never start the agents of those servers with their old data, even if the servers still work.
 
 
             """

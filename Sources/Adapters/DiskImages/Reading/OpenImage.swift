@@ -63,6 +63,9 @@ extension VolumeError {
         guard code != ENOMEM, code != EMFILE, code != ENFILE else {
             return VolumeError(.other, "The server cannot \(action): \(reason). Try again when the server is less busy.")
         }
+        guard code != EFBIG else {
+            return VolumeError(.other, "The server cannot \(action), because the file system does not allow such a large file.")
+        }
         let aspect = code == EACCES || code == EPERM ? "the permissions of " : ""
         return VolumeError(.other, "The server cannot \(action): \(reason). Check \(aspect)\(place ?? "the storage"), then try again.")
     }

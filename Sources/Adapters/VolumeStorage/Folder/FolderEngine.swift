@@ -20,7 +20,7 @@ struct FolderEngine: FileEngine {
     /// Opens the folder if it is this repository. Without its storage, a mount point is an empty folder, and must not be written to.
     func openRoot() throws(StorageStop) -> OpenFolder {
         guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
-            throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage on that host.")
+            throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage on that server.")
         }
         return root
     }
@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If \(root.path) is already a repository, write \
-                {"identity": "UUID"} into the file. `ovm storage show REPOSITORY` prints the UUID. If you are adding a new repository, \
-                delete the file, then try again.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. If \(root.path) is already a repository, look up its UUID with \
+                `ovm storage show REPOSITORY`. Write that UUID into the file, in the form {"identity": "..."}. If you are adding a new \
+                repository, delete the file, then try again.
                 """)
         }
         return identity

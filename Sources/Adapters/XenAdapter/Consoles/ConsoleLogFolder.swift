@@ -29,8 +29,8 @@ package struct ConsoleLogFolder: Sendable {
                 guard Self.time(of: path) != nil else { throw .noLog(cause: "The virtual machine's server has no folder \(path).") }
                 throw .faulty(
                     cause: """
-                        The virtual machine has no console log yet. Check that its server keeps console logs, then stop and start the \
-                        machine.
+                        The virtual machine has no console log yet. Logging begins when the machine starts, if xenconsoled on its server \
+                        runs with `--log=guest`.
                         """)
             }
             let files = files(ofDomainNamed: claim.name)

@@ -128,8 +128,7 @@ extension XenHypervisor {
         throw XenFailure(
             what,
             reason: """
-                QEMU would crash, because of a known fault with drives that were empty at boot. Stop the virtual machine, then insert the \
-                CD.
+                QEMU has a bug: it crashes if a CD goes into a drive that was empty at boot. Stop the virtual machine, then insert the CD.
                 """)
     }
 
@@ -249,7 +248,7 @@ extension DeviceOperation {
         switch kind {
         case .attachDisk: "attach the disk \(device)"
         case .detachDisk: "detach the disk \(device)"
-        case .insertMedium: "insert a medium into the drive \(device)"
+        case .insertMedium: "insert a CD into the drive \(device)"
         case .ejectMedium: "eject the medium from the drive \(device)"
         case .attachInterface: "attach the interface \(device)"
         case .detachInterface: "detach the interface \(device)"

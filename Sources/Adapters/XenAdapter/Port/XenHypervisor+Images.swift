@@ -65,7 +65,8 @@ extension XenHypervisor {
     private func removePatiently(_ path: String, _ what: String) throws(XenFailure) {
         for _ in 0..<30 {
             do throws(XenFailure) { return try remove(path, what) } catch {
-                log.warning("\(error.sentence) The agent will try again.")
+                log.warning(
+                    "The guest cannot continue until its memory image is deleted. \(error.reason) The agent will retry the deletion.")
                 sleep(10)
             }
         }
@@ -97,7 +98,7 @@ extension XenHypervisor {
                 reason: """
                     The memory image \(file.path) \(cause), run \
                     `ovm vm stop \(image.machineName) --force`, then start the machine. \
-                    The guest will lose all data that it had not written to disk.
+                    With that forced stop, the guest loses all data that it had not written to disk.
                     """)
         }
         defer { close(descriptor) }

@@ -54,7 +54,7 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    Domain \(domain) was not started by ovm, so ovm leaves it alone. Check the domain with `xl list` on its server.
+                    Domain \(domain) was not started by ovm, so ovm does not control it. Check the domain with `xl list` on its server.
                     """)
         }
         return uuid

@@ -169,7 +169,7 @@ package final class XenHypervisor: HypervisorPort {
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut: return .failed(cause: "Xen did not \(what) in time. Xen may still be working on it.")
-            case .cancelled: return .failed(cause: "The agent cancelled its request to \(what). Xen may still be working on it.")
+            case .cancelled: return .failed(cause: "The attempt to \(what) was cancelled. Xen may still complete it.")
             }
         }
     }

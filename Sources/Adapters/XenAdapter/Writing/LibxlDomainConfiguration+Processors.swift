@@ -35,8 +35,8 @@ extension LibxlDomainConfiguration {
             let processors = selection.processors(of: topology)
             guard !processors.isEmpty else {
                 throw XenRefusal(
-                    cause: "The key `\(key)` selects none of the \(topology.nodes.count) CPUs of the chosen server.",
-                    cure: "Correct `\(key)`, or choose a server that has the selected CPUs.")
+                    cause: "The key `\(key)` lists only CPUs that the server does not have. The server has \(topology.nodes.count) CPUs.",
+                    cure: "Correct `\(key)`, or choose a server with more CPUs.")
             }
             chosen.append(processors)
         }

@@ -23,7 +23,11 @@ extension DiskSpecificationReader {
         } else {
             throw refusal(
                 cause: "The disk format \(DisplayText.quoted(value)) is unknown.",
-                cure: "Write raw, qcow, qcow2, vhd or qed. A disk's parameters have the order TARGET,FORMAT,VDEV,ACCESS.")
+                cure:
+                    """
+                    The formats are raw, qcow, qcow2, vhd and qed. If you did not mean a format, check the order: TARGET,FORMAT,VDEV,ACCESS.
+                    """
+            )
         }
         if given.contains(.format) && disk.format != format { throw refuseSecond("format", value) }
         given.insert(.format)

@@ -50,8 +50,8 @@ extension DomainInterpreter {
             }
         if let builder, built == nil {
             throw refusal(
-                at: builder.position, cause: "The builder \(DisplayText.quoted(builder.value)) is unknown.",
-                cure: "Delete the key `builder`, and set the key `type` to \"pv\", \"pvh\" or \"hvm\".")
+                at: builder.position, cause: "The key `builder` does not accept \(DisplayText.quoted(builder.value)).",
+                cure: "Use the key `type` instead, and set it to \"pv\", \"pvh\" or \"hvm\".")
         }
         guard let type = try text("type") else { return built ?? .paravirtualized }
         guard let domainType = DomainType(rawValue: type.value) else {

@@ -119,8 +119,8 @@ struct OracleRepositoryReader {
             report(
                 configuration,
                 """
-                \(machine) uses \(DisplayText.printable(target)), which is outside of the repository. Make this path available on all \
-                servers.
+                \(machine) uses \(DisplayText.printable(target)), which is outside of the repository. The machine can run only on servers \
+                that have this path.
                 """)
             return nil
         }

@@ -15,7 +15,11 @@ extension DomainConfigurationText {
             return settings.canonicalText()
         } catch {
             // A newer version accepted this text. Nobody knows where its passwords are.
-            return "# The vm.cfg is not shown, because this version of ovm cannot hide passwords in it. Update ovm on all servers.\n"
+            return
+                """
+                # The vm.cfg is not shown, because it may contain passwords that this version of ovm cannot mask. Update ovm on all \
+                servers.\n
+                """
         }
     }
 }

@@ -19,7 +19,7 @@ struct ConfigurationParser {
             guard assignments.count < ConfigurationLimits.assignments else {
                 throw refusal(
                     at: scanner.position, cause: "The file has more than \(ConfigurationLimits.assignments) settings.",
-                    cure: "Describe only one virtual machine, and set each key once.")
+                    cure: "Check that it defines only one virtual machine and does not repeat keys.")
             }
             assignments.append(try parseAssignment())
         }
@@ -127,7 +127,11 @@ struct ConfigurationParser {
         case .malformed:
             throw refusal(
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
-                cure: "Write only digits, without a unit or leading zeros. Text values, such as names, need quotes.")
+                cure:
+                    """
+                    Write only digits, without a unit or leading zeros. If this key takes text instead of a number, put the value in quotes.
+                    """
+            )
         }
     }
 }

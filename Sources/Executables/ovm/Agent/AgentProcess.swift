@@ -142,7 +142,7 @@ struct AgentProcess {
     private func record(_ history: UsageHistory, _ hypervisor: any HypervisorPort) async {
         await history.keepRecording(
             clock: SystemClock(), usage: { () async throws(HypervisorError) in try await hypervisor.usage() },
-            report: { cause in log.error("The load history cannot be updated. \(cause)") })
+            report: { cause in log.error("The agent cannot record the usage statistics. \(cause)") })
     }
 
     private func countRuns() async {

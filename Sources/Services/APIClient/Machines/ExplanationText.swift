@@ -55,7 +55,7 @@ package enum ExplanationText {
             Server \(check.from) does not support live migration of this guest type.
             """
         let broken = check.servers.first { $0.server == check.chosen }?.brokenRules ?? []
-        return (check.isLive ? [] : [pause]) + broken.map { "Warning for \(check.machine): server \($0.message)" }
+        return (check.isLive ? [] : [pause]) + broken.map { "Warning for the migration of \(check.machine): \($0.message)" }
     }
 
     private static func table(of servers: [ServerExplanationDocument], chosen: String?) -> TextTable {

@@ -80,8 +80,8 @@ package struct VolumeUpload: Sendable {
         guard begun.length == file.length else {
             throw ClientError.badRequest(
                 cause: """
-                    An upload of "\(volume)" is unfinished. Its file had \(begun.length) bytes, but your file has \(file.length) bytes. \
-                    Continue with the original file, or upload your file under another name.
+                    An earlier upload of "\(volume)" is unfinished. The original file had \(begun.length) bytes, but the new file has \
+                    \(file.length) bytes. Continue with the original file, or upload the new file under another name.
                     """)
         }
         if !isSent || begun.offset < begun.length { try await send(from: begun.offset, to: address, report) }

@@ -12,10 +12,9 @@ struct ListPage<Key: Comparable & Sendable>: Sendable {
 
     /// - Parameters:
     ///   - most: the greatest number of elements in one answer.
-    ///   - expected: the valid values of `after`, for the error message.
     ///   - read: converts the `next` of an earlier answer into a key.
     init(
-        _ request: APIRequest, most: Int = APILimits.listElements, expected: String, read: (String) -> Key?
+        _ request: APIRequest, most: Int = APILimits.listElements, read: (String) -> Key?
     ) throws(APIRefusal) {
         limit =
             try request.query["limit"].map { (text) throws(APIRefusal) in
@@ -26,7 +25,7 @@ struct ListPage<Key: Comparable & Sendable>: Sendable {
             } ?? most
         after = try request.query["after"].map { (text) throws(APIRefusal) in
             guard let key = read(text) else {
-                throw .badField("after", text, expected: "\(expected), from the field `next` of the previous response")
+                throw .badField("after", text, expected: "the value of `next` from the previous response")
             }
             return key
         }

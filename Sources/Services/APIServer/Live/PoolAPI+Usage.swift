@@ -105,7 +105,7 @@ struct UsagePeriod: Hashable, Sendable {
         step = try Self.seconds("step", request, UsageHistory.shortStep...UsageHistory.year) ?? 300
         guard length <= UsageHistory.day || step >= UsageHistory.longStep else {
             throw APIRefusal(
-                .badRequest, cause: "Data that covers more than 24 hours is not available in steps of \(step) s.",
+                .badRequest, cause: "A step of \(step) s is too small for a time range of more than 24 hours.",
                 cure: "Set `step` to \(UsageHistory.longStep)s or more.")
         }
         let end = now.milliseconds / 1_000

@@ -67,7 +67,8 @@ extension ServerExplanationDocument {
                 brokenRules: verdict.brokenRules.isEmpty
                     ? nil
                     : verdict.brokenRules.map {
-                        BrokenRuleDocument(rule: $0.rule?.text ?? "", message: "\(verdict.name) \($0.concession).")
+                        BrokenRuleDocument(
+                            rule: $0.rule?.text ?? "", message: "Choosing \(verdict.name) breaks \($0.breach(on: verdict.name)).")
                     })
         case .refused(let refusal): self.init(server: verdict.name.text, refusal: refusal)
         }

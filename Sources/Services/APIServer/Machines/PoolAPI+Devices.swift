@@ -22,7 +22,8 @@ extension PoolAPI {
         let wanted = try RequestDocumentReading.read(InsertMediumRequest.self, from: body)
         guard !wanted.path.isEmpty else {
             throw APIRefusal(
-                .badRequest, cause: "The path is empty.", cure: "Send the path of an ISO file. To eject a CD, use the HTTP method DELETE.")
+                .badRequest, cause: "The request names no ISO file.",
+                cure: "Send the path of an ISO file. To eject a CD, use the HTTP method DELETE.")
         }
         return try await changeDevice(
             .insertMedium, .insertMedium(target: wanted.path, drive: request.parameter("device")), request, body: body)

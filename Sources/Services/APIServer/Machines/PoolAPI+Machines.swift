@@ -7,7 +7,7 @@ import VMConfigFile
 
 extension PoolAPI {
     func listMachines(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, expected: "a virtual machine's name") { VirtualMachineName($0) }
+        let page = try ListPage(request) { VirtualMachineName($0) }
         let selection = try MachineSelection(request)
         return try await answerAside(request) { state, _ throws(APIRefusal) in
             let (machines, next) = page.cut(try selection.machines(of: state)) { $0.machine.name }

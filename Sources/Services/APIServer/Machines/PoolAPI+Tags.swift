@@ -7,9 +7,10 @@ extension PoolAPI {
     func listTags(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let prefix = request.query["prefix"] ?? ""
         guard prefix.isEmpty || TagKey(prefix) != nil else {
-            throw .badField("prefix", prefix, expected: "only the characters A-Z a-z 0-9 . _ / - (at most 128)")
+            throw .badField(
+                "prefix", prefix, expected: "only letters, digits, dots, underscores, slashes and hyphens, up to 128 characters")
         }
-        let page = try ListPage(request, expected: "a tag's key") { TagKey($0) }
+        let page = try ListPage(request) { TagKey($0) }
         return try await answer(request) { state, _ throws(APIRefusal) in
             TagListDocument(try state.machine(atPath: request.parameter("name")), prefix: prefix, page)
         }

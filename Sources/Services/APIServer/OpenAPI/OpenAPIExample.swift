@@ -79,7 +79,7 @@ enum OpenAPIExample {
         "Pool.name": "demo", "Server.name": "alpha", "ServerReference.name": "alpha", "Card.name": "eth0", "Bridge.name": "xenbr0",
         "Member.name": "alpha", "Rule.name": "spread-web", "machines": "web01", "BrokenRule.rule": "spread-web",
         "BrokenRule.message":
-            "alpha also hosts web02, which breaks the soft rule \"spread-web\".",
+            "Choosing alpha breaks the soft rule \"spread-web\", because alpha hosts web02.",
         "poolName": "demo", "master": "alpha",
         "rules": "spread-web", "server": "alpha", "preferredServers": "alpha", "chosen": "alpha",
         "Server.key": "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae",
@@ -102,7 +102,8 @@ enum OpenAPIExample {
         "DeviceLogin.address": "https://login.example.org/device",
         "completeAddress": "https://login.example.org/device?user_code=WDJB-MJHT",
         "location": "/OVS", "file": "disks/web01-disk1.img", "Volume.path": "/OVS/disks/web01-disk1.img",
-        "AdoptedObject.source": "running_pool/12_web01", "notes": "Oracle VM shared this machine with all users, but this pool does not.",
+        "AdoptedObject.source": "running_pool/12_web01",
+        "notes": "This virtual machine was public in Oracle VM, but is private in this pool.",
         "Template.description": "Debian 12 with cloud-init", "PackageMember.name": "disk1.vmdk",
         "Volume.uploadTo": "https://10.0.0.1:4443/v1/uploads/117",
         "phase": "waiting for the guest to shut down", "cause": "The guest was asked to stop.",

@@ -82,7 +82,7 @@ struct JoinReading: Sendable {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
             throw .badField(
                 "signingRequestCode", text,
-                expected: "the HMAC-SHA-256 of the signing request, in base64url. The key is the join token's secret")
+                expected: "the HMAC-SHA-256 of the signing request, in base64url. Compute the HMAC with the join token's secret")
         }
         return bytes
     }

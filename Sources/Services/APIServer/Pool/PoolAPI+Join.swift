@@ -67,10 +67,10 @@ extension PoolAPI {
                 .badRequest,
                 cause: "The joining server's host name \(APIRefusal.shown(name)) is neither an IP address nor a valid DNS name "
                     + "(letters, digits, hyphens and dots).",
-                cure: "To give that server another address, run `ovm pool join` again with `--query HOST:PORT`.")
+                cure: "Clients need a valid address for that server. Set one with `ovm pool join --query HOST:PORT`.")
         }
         return APIRefusal(
-            .badRequest, cause: "The pool's server cannot issue a certificate. \(error.message)",
+            .badRequest, cause: "The server that received the join request has a fault. \(error.message)",
             cure: "Then run `ovm pool join` again.")
     }
 

@@ -35,7 +35,7 @@ extension PoolAPI {
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
-                Int(seconds), "delay before a voting server is replaced", PoolLimits.voterReplacementSeconds, unit: "s")
+                Int(seconds), "replacement delay for voting servers", PoolLimits.voterReplacementSeconds, unit: "s")
         }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,

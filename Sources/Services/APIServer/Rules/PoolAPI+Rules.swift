@@ -6,7 +6,7 @@ import PoolStateMachine
 
 extension PoolAPI {
     func listRules(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, expected: "a rule's name") { RuleName($0) }
+        let page = try ListPage(request) { RuleName($0) }
         return try await answerAside(request) { state, _ throws(APIRefusal) in
             let (rules, next) = page.cut(state.rules) { $0.definition.name }
             return RuleListDocument(rules: rules.map { RuleDocument($0, state, isComplete: false) }, next: next?.text)

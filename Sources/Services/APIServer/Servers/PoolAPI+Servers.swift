@@ -6,7 +6,7 @@ import PoolStateMachine
 
 extension PoolAPI {
     func listServers(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, expected: "a server's name") { ServerName($0) }
+        let page = try ListPage(request) { ServerName($0) }
         return try await answerAside(request) { state, context throws(APIRefusal) in
             let (servers, next) = page.cut(state.activeServers) { $0.name }
             return ServerListDocument(

@@ -45,7 +45,7 @@ extension PoolView {
         case .blocked: server.obstacle
         case .dead where server.mustJoinAgain:
             """
-            Server \(server.name) is locked out of the pool. Run `ovm server remove \(server.name)`. \
+            An earlier `ovm pool recover` has excluded server \(server.name) from the pool. Run `ovm server remove \(server.name)`. \
             Then the server can join again with an empty data directory.
             """
         case .dead:

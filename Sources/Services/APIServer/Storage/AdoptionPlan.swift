@@ -62,7 +62,7 @@ struct AdoptionPlan: Sendable {
 
     private static func explanation(of fault: UnusableFile.Fault) -> String {
         switch fault {
-        case .link: "It is a link. Adopt the repository that contains the link's target."
+        case .link: "It is a symbolic link. Adopt the repository that contains the real file."
         case .special: "It is not a regular file."
         case .badName: "Its name has control characters (shown as ?), or is too long. Rename the file, then try again."
         case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."
@@ -78,7 +78,7 @@ struct AdoptionPlan: Sendable {
         add(word, machine.folder, machine.name, machine.isPresent ? nil : wish)
         guard machine.isPublic, !machine.isPresent else { return }
         let advice = "To share the machine, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
-        steps[steps.count - 1].document.notes.append("Oracle VM shared this machine with all users, but this pool does not. \(advice)")
+        steps[steps.count - 1].document.notes.append("This virtual machine was public in Oracle VM, but is private in this pool. \(advice)")
     }
 
     private mutating func add(_ kind: AdoptedKindWord, _ source: String, _ name: String, _ wish: Wish?) {

@@ -6,7 +6,7 @@ import PoolStateMachine
 
 extension PoolAPI {
     func listRepositories(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, expected: "a repository's name") { RepositoryName($0) }
+        let page = try ListPage(request) { RepositoryName($0) }
         return try await answerAside(request) { state, _ throws(APIRefusal) in
             let (repositories, next) = page.cut(state.repositories) { $0.name }
             return RepositoryListDocument(repositories: repositories.map { RepositoryDocument($0, state) }, next: next?.text)
@@ -72,7 +72,7 @@ extension PoolAPI {
 
     /// Lists the files of a repository. Only a server that sees the repository can do that, and all others name it.
     func listFiles(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, most: APILimits.filesOfRepository, expected: "a path within the repository") { StoredPath($0) }
+        let page = try ListPage(request, most: APILimits.filesOfRepository) { StoredPath($0) }
         let consistency = try Self.consistency(of: request)
         let name = request.parameter("name")
         let read = try await look(request, consistency) { state, context throws(APIRefusal) in

@@ -7,7 +7,7 @@ import VMConfigFile
 
 extension PoolAPI {
     func listTemplates(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, expected: "a template's name") { TemplateName($0) }
+        let page = try ListPage(request) { TemplateName($0) }
         return try await answerAside(request) { state, _ throws(APIRefusal) in
             let (templates, next) = page.cut(state.templates) { $0.name }
             return TemplateListDocument(templates: templates.map { TemplateDocument($0, state, isComplete: false) }, next: next?.text)

@@ -110,7 +110,7 @@ extension PoolAPI {
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
         uploadNotReady(
-            "No server can receive the upload (task \(task)) now. \(cause)", cure: "Send the file again when a server is available.")
+            "The upload (task \(task)) cannot begin yet. \(cause)", cure: "The file was not stored, so send it again later.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {
@@ -158,7 +158,7 @@ extension PoolView {
         guard task.state.hasEnded else {
             throw APIRefusal(
                 .notFound, cause: "Task \(task.id) is not an upload.",
-                cure: "Send the file to the `uploadTo` address that GET /v1/volumes/{name} returns.")
+                cure: "To find the right address, read the field `uploadTo` of the volume: GET /v1/volumes/{name}.")
         }
         throw PoolAPI.endedUpload(task.id, task.state, cause: task.cause)
     }

@@ -6,7 +6,7 @@ import PoolStateMachine
 
 extension PoolAPI {
     func listVolumes(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, expected: "a volume's name") { VolumeName($0) }
+        let page = try ListPage(request) { VolumeName($0) }
         let kind = try request.query["kind"].map { (word) throws(APIRefusal) in try Self.volumeKind(word, among: VolumeKind.allCases) }
         return try await answerAside(request) { (state, _) throws(APIRefusal) in
             let repository = try request.query["repository"].map { (name) throws(APIRefusal) in try state.repository(atPath: name).id }

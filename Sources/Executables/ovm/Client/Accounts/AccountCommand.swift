@@ -7,7 +7,7 @@ struct AccountCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "account", abstract: "Manage the accounts of the pool's users.",
         discussion: """
-            An account has a name, a role, and a password or tokens. Every account can change its own password and tokens.
+            An account has a name and a role. It can have a password, tokens, or both. Users can change their own password and tokens.
 
             The role sets the account's permissions:
               monitor        reads the metrics only
@@ -77,9 +77,8 @@ struct AccountCommand: AsyncParsableCommand {
                 that `ovm` needs to connect to the pool. Give the file to the user, and delete your copy. \
                 The user must save it as ~/.config/ovm/pool.json.
 
-                An account with the role `viewer` sees the whole pool by default. \
-                If you add --group, the account sees only the objects of its groups. \
-                You can change this later with `ovm account set --sees`.
+                An account with the role `viewer` sees the whole pool by default. A viewer that is created with --group sees only the \
+                objects of its groups. To change what a viewer sees, use `ovm account set --sees`.
 
                   ovm account create anna --role user --group shop --password
                   ovm account create backup --role user --expires 90d --pool-file backup.json

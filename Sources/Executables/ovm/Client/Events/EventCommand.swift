@@ -48,7 +48,7 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "Old events about tags are missing from this list. The pool has deleted those up to event number \(index).\n")
+                        "This list is incomplete. The pool no longer stores old tag changes (event number \(index) or lower).\n")
                 }
             }
         }

@@ -83,7 +83,7 @@ final class TerminalConsole: ConsoleStream {
             output.async { continuation.resume(returning: Self.writeAll(bytes)) }
         }
         guard isWritten else {
-            throw .faulty(cause: "ovm cannot write to standard output, for example because a disk is full.")
+            throw .faulty(cause: "Standard output cannot be written. If you redirected it to a file, check whether that disk is full.")
         }
     }
 

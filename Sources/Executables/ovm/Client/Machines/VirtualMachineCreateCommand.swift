@@ -114,8 +114,8 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With a template, `--disk 80G` grows the new machine's first disk to 80G. \
-                A second --disk sets the size of the second disk.
+                With a template, each --disk sets the size of the template's next disk. If the template has no more disks, --disk adds a \
+                new one.
                 """,
             valueName: "size"),
         completion: .diskNames)
@@ -155,11 +155,11 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             You can clone a running virtual machine only if its disks are on XFS or on an LVM thin pool. On other storage, stop the \
             original first. A clone of a running virtual machine boots as it would after a power cut.
 
-            The clone gets new MAC addresses. By default, it has the same host name and static IP address as the original. Change these \
-            settings before you run the clone on the original's network.
+            The clone gets new MAC addresses. By default, it has the same host name and static IP address as the original. Change the host \
+            name and the IP address in the guest, or the two machines will conflict on the network.
 
-            If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. The clone then uses its own name as its \
-            host name. If you use only --dns or --ssh-key, the clone gets its IP address from DHCP.
+            If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. Each of these options also sets the host \
+            name to the clone's name. The IP address then comes from --ip, or from DHCP if you omit --ip.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start

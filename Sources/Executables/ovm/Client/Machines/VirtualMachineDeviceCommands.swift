@@ -28,7 +28,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
 
                   ovm vm disk attach web01 data
                   ovm vm disk attach web01 'data,raw,xvdb,w!'
-                  ovm vm disk attach web01 'phy:/dev/vg/data,xvdb,w'
+                  ovm vm disk attach web01 'phy:/dev/vg/data,xvdb,w'    # older vm.cfg syntax
                   ovm vm disk attach web01 '/OVS/running_pool/web01/data.qcow2,qcow2,xvdc,w'
                 """)
 

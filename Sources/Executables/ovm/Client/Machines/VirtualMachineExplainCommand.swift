@@ -45,7 +45,8 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
     func validate() throws {
         guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or specify a vm.cfg with -f.") }
         guard file != nil || preferred == nil && tag.isEmpty else {
-            throw ValidationError("--preferred and --tag work only with -f. To explain an existing virtual machine, omit them.")
+            throw ValidationError(
+                "--preferred and --tag work only with -f. For a virtual machine that is already in the pool, omit --preferred and --tag.")
         }
     }
 

@@ -7,7 +7,8 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tag", abstract: "Manage the tags of virtual machines.",
         discussion: """
-            A tag has a key and a value. The key has 1 to 128 characters (A-Z a-z 0-9 . _ / -). The value has at most 1,024 bytes.
+            A tag has a key and a value. The key has 1 to 128 letters, digits, dots, underscores, slashes or hyphens. The value has at \
+            most 1,024 bytes.
 
             In the examples below, the key is "owner/team" and the value is "storage". The second example changes only virtual machines \
             that already have the tag rack=3.

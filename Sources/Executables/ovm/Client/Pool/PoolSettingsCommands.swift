@@ -46,9 +46,9 @@ struct PoolSetCommand: AsyncParsableCommand {
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            Use --correct-time if the pool's time (see `ovm pool status`) is ahead of the real time. Accounts may have expired early \
-            because of the wrong time. Synchronize all server clocks, and wait 30 seconds. Then run this command from an account that has \
-            no expiry date:
+            Use --correct-time if the pool's time (see `ovm pool status`) is ahead of the real time. First synchronize all server clocks, \
+            and wait 30 seconds. Then run the command below. If the wrong time has made your account expire, run the command from an \
+            account without an expiry date.
 
               ovm pool set --correct-time
             """)

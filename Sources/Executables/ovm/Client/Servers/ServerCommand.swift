@@ -91,8 +91,8 @@ struct ServerCommand: AsyncParsableCommand {
 
                 To add a removed server again, run `ovm pool join` on it with a new join token.
 
-                If the server was sold or stolen, assume that the tokens and passwords of all accounts have leaked. Change them with `ovm \
-                account rotate-token` and `ovm account password`.
+                Each server stores the data of all accounts. If the server was sold or stolen, assume that all tokens and passwords have \
+                leaked. Change them with `ovm account rotate-token` and `ovm account password`.
 
                   ovm server remove charlie --reason "sold"
                 """, aliases: ["rm", "delete"])

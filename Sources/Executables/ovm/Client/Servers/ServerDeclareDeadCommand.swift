@@ -19,8 +19,8 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
             Warning: if the server is still on, its virtual machines can run on two servers at once. This corrupts their disks. When the \
             server reconnects, it powers off its copies of these virtual machines, but the disks may already be damaged.
 
-            You can safely boot a dead server later, and the pool uses it again. If the server is permanently lost, remove it with `ovm \
-            server remove`.
+            If the server really was off, you can safely boot it later. The pool then uses it again. If the server is permanently lost, \
+            remove it with `ovm server remove`.
 
               ovm server declare-dead charlie --reason "power supply burnt"
               ovm server declare-dead charlie --yes charlie

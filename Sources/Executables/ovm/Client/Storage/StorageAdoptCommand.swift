@@ -52,7 +52,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             try console.show(adoption) { AdoptionText.text(of: adoption, in: name, isTrial: dryRun) }
             guard failed == 0 else {
                 Console.complain(
-                    "The adoption is incomplete, because \(failed) of its tasks failed. `ovm task ls` shows why.")
+                    "The repository was only partly adopted, because \(failed) of the tasks failed. `ovm task ls` shows why.")
                 throw ExitCode(1)
             }
         }
