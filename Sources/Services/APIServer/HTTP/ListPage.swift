@@ -60,6 +60,6 @@ struct ListPage<Key: Comparable & Sendable>: Sendable {
 extension ListPage where Key == UInt64 {
     /// Creates a page for a list that is ordered by number.
     init(_ request: APIRequest) throws(APIRefusal) {
-        try self.init(request, expected: "a number") { text in UInt64(text).flatMap { $0 <= Int64.max ? $0 : nil } }
+        try self.init(request) { text in UInt64(text).flatMap { $0 <= Int64.max ? $0 : nil } }
     }
 }
