@@ -9,7 +9,7 @@ import PoolStateMachine
 
 extension PoolAPI {
     func listAccounts(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage<String>(request, expected: "an account's name") { NameRule.accepts($0, longest: 64) ? $0 : nil }
+        let page = try ListPage<String>(request) { NameRule.accepts($0, longest: 64) ? $0 : nil }
         let caller = try await caller(of: request)
         // An earlier state has its own time, at which an account may not have expired yet.
         let now = request.query["at"] == nil ? clock.now().wall : PoolTime(milliseconds: 0)
