@@ -42,7 +42,7 @@ final class CertificateBuilder {
             X509_set_version(handle, Self.version3) == 1 && Self.setSerial(of: handle)
             && notBefore.withASN1Time { X509_set1_notBefore(handle, $0) } == 1
             && notAfter.withASN1Time { X509_set1_notAfter(handle, $0) } == 1
-        try check(isFilled, "dating a certificate")
+        try check(isFilled, "setting the validity period of a certificate")
     }
 
     deinit { X509_free(handle) }
@@ -87,7 +87,7 @@ final class CertificateBuilder {
         for (identifier, value) in profile.extensions {
             let entry = X509V3_EXT_conf_nid(nil, &context, identifier, value)
             defer { X509_EXTENSION_free(entry) }
-            try check(entry != nil && X509_add_ext(handle, entry, -1) == 1, "extending a certificate")
+            try check(entry != nil && X509_add_ext(handle, entry, -1) == 1, "adding an extension to a certificate")
         }
     }
 

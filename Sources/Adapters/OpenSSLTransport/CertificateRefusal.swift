@@ -46,15 +46,15 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .notVerified(_, _, let reason):
             "The remote server's certificate could not be verified (\(reason)). Check that this is a server of your pool."
         case .noIdentity:
-            "The presented certificate is not an ovm certificate. Use a certificate that this pool issued."
+            "The other side did not present an ovm certificate. It needs a certificate from this pool."
         case .foreignPool(let identity):
-            "The presented certificate belongs to another pool (\(identity)). Use a certificate that this pool issued."
+            "The other side presented a certificate from another pool (\(identity)). It needs a certificate from this pool."
         case .wrongRole(let identity):
             "The other side presented an operator's certificate (\(identity)) instead of a server certificate."
         case .otherKey:
             """
-            The TLS key at this address has changed. If the server was removed from the pool earlier, that is expected, and you can use \
-            another server's address. If the server was never removed, somebody may be intercepting the connection.
+            The TLS key at this address has changed. The server may have been removed from the pool, or somebody may be intercepting the \
+            connection. Connect through another server, and check `ovm server ls`.
             """
         case .unknownServer(let identity):
             """

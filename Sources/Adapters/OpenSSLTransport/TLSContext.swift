@@ -71,7 +71,7 @@ package final class TLSContext: @unchecked Sendable {
             ovm_SSL_CTX_set_min_proto_version(handle, oldest) == 1 && ovm_SSL_CTX_set_max_proto_version(handle, newest) == 1
             && SSL_CTX_set_cipher_list(handle, Self.cipherListTLS12) == 1 && ovm_SSL_CTX_set1_groups_list(handle, Self.groups) == 1
             && SSL_CTX_set_num_tickets(handle, 0) == 1
-        try check(isSet, "restricting TLS")
+        try check(isSet, "setting the allowed TLS versions and ciphers")
     }
 
     private func presentCredential() throws(TLSError) {
@@ -81,7 +81,8 @@ package final class TLSContext: @unchecked Sendable {
             && SSL_CTX_use_PrivateKey(handle, credential.key.handle) == 1 && SSL_CTX_check_private_key(handle) == 1
         try check(isSet, "loading this computer's certificate")
         if configuration.role == .queryServer, case .authority(let authority) = configuration.trust {
-            try check(ovm_SSL_CTX_add1_chain_cert(handle, authority.handle) == 1, "presenting the authority")
+            try check(
+                ovm_SSL_CTX_add1_chain_cert(handle, authority.handle) == 1, "adding the pool's CA certificate to the certificate chain")
         }
     }
 
@@ -93,10 +94,10 @@ package final class TLSContext: @unchecked Sendable {
         SSL_CTX_set_cert_verify_callback(handle, { store, _ in PeerVerifier.callback(store) }, nil)
         if case .website(let host, let authorities) = configuration.trust { return try trustWebsite(host, authorities) }
         guard case .authority(let authority) = configuration.trust else { return }
-        try check(X509_STORE_add_cert(SSL_CTX_get_cert_store(handle), authority.handle) == 1, "trusting the authority")
+        try check(X509_STORE_add_cert(SSL_CTX_get_cert_store(handle), authority.handle) == 1, "loading the pool's CA certificate")
         if configuration.role != .queryClient {
             // This names the authority in the certificate request. Browsers then offer only certificates of this pool.
-            try check(SSL_CTX_add_client_CA(handle, authority.handle) == 1, "naming the authority")
+            try check(SSL_CTX_add_client_CA(handle, authority.handle) == 1, "setting the name of the pool's certificate authority")
         }
     }
 
@@ -109,7 +110,7 @@ package final class TLSContext: @unchecked Sendable {
         X509_VERIFY_PARAM_set_hostflags(parameters, UInt32(X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS))
         // A certificate has IP addresses and names in different fields. The first function accepts only addresses.
         let isNamed = X509_VERIFY_PARAM_set1_ip_asc(parameters, host) == 1 || X509_VERIFY_PARAM_set1_host(parameters, host, 0) == 1
-        try check(isNamed, "naming the server")
+        try check(isNamed, "setting the host name for a TLS connection")
     }
 
     private func check(_ isDone: Bool, _ operation: String) throws(TLSError) {

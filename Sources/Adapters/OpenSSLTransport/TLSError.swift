@@ -46,11 +46,11 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .truncated:
             "The connection was closed unexpectedly."
         case .protocolViolated(let queue):
-            "Invalid TLS data arrived\(queue.clause). If this happens again, look for a proxy or faulty hardware in the network."
+            "Invalid TLS data arrived\(queue.clause). A proxy or faulty network hardware can cause this."
         case .tooMuchBuffered(let limit):
             """
-            The TLS connection was closed, because the receiver read too slowly (over \(limit) bytes were waiting). Check the receiver's \
-            load.
+            The TLS connection was closed, because more than \(limit) received bytes were waiting to be processed. This computer may be \
+            overloaded.
             """
         case .configurationRefused(let error):
             error.message

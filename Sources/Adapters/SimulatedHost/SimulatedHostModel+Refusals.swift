@@ -50,7 +50,8 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .notRunning(let number): "Domain \(number) is not running."
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."
-        case .aboveMaximum(let number): "The request exceeds the machine's limit for memory or virtual CPUs (domain \(number))."
+        case .aboveMaximum(let number):
+            "The request exceeds the maximum memory (`maxmem`) or the maximum number of virtual CPUs (`maxvcpus`) of domain \(number)."
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):

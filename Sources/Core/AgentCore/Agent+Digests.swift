@@ -67,9 +67,9 @@ extension Agent {
             return halt(
                 """
                 The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
-                \(index). The pool cannot tell which data is correct. Copy both data directories for analysis. To continue with the \
-                master's data, run `ovm server remove \(name)` on another server, and join \(name) again with an empty data directory \
-                (`ovm pool join`).
+                \(index). The pool cannot tell which data is correct. Save a copy of the data directory of both servers for analysis. To \
+                continue with the master's data, run `ovm server remove \(name)` on another server, and join \(name) again with an empty \
+                data directory (`ovm pool join`).
                 """, &effects)
         }
         let others = raft.committedConfiguration.voters.sorted().filter { voter in

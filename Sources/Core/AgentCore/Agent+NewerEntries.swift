@@ -37,7 +37,7 @@ extension Agent {
                 .error,
                 """
                 Server \(serverName(sender)) sent a log entry that this agent cannot read (entry \(entry.index)). \(entry.cause) This \
-                agent may exit soon. Install the newest agent version here.
+                agent may exit soon. Install the newest agent version on this server.
                 """))
     }
 

@@ -114,7 +114,7 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                The pool's time is \(ahead) s ahead of the servers' clocks, because a server's clock was wrong in the past. \
+                The pool's time is \(ahead) s ahead of the servers' clocks, because one server's clock was once set wrongly. \
                 Until this is corrected, new tokens and accounts get wrong expiry dates. Run `ovm pool set --correct-time`.
                 """))
     }

@@ -33,7 +33,7 @@ package struct PoolRecovery: Sendable {
         var base = PoolState()
         if let snapshot = stored.snapshot {
             do throws(PoolStateDecodingError) { base = try decoder.decode(snapshot.data) } catch {
-                throw .unreadable(error.ofStoredSnapshot(advice: "Run `ovm pool recover` on another surviving server instead.").message)
+                throw .unreadable(error.ofStoredSnapshot(advice: "Run `ovm pool recover` on a different server.").message)
             }
         }
         let state = base.preview(of: stored.entries)

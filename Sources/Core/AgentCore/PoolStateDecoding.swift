@@ -40,13 +40,16 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
     /// The error for a snapshot in this server's own database.
     func ofStoredSnapshot(advice: String) -> PoolStateDecodingError {
         guard let damage else { return self }
-        return PoolStateDecodingError(message: "This server's copy of the pool data is damaged. \(advice) Details: \(damage)")
+        return PoolStateDecodingError(message: "This server's copy of the pool data is damaged. \(damage) \(advice)")
     }
 
     var ofStoredSnapshot: PoolStateDecodingError {
         ofStoredSnapshot(
             advice:
-                "If the pool has other servers, remove this server from the pool. Then run `ovm pool join` here, with a new data directory."
+                """
+                If the pool has other servers, run `ovm server remove` on one of them to remove this server. Then run `ovm pool join` \
+                here, with an empty data directory.
+                """
         )
     }
 }

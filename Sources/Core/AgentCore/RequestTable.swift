@@ -83,7 +83,7 @@ struct RequestTable: Sendable {
     private static func answer(_ outcome: CommandOutcome, at index: LogIndex) -> WriteAnswer {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
         return .unknown(
-            cause: "the cause is that two agents use the same server name. If you have cloned a server, switch the cloned server off")
+            cause: "two agents use the same server name. If you have cloned a server, switch the copy off")
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

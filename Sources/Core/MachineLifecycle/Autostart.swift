@@ -37,8 +37,9 @@ extension MachineStep {
             let text = "The automatic start failed \(failures.count) times (on \(names)), always with this error: \"\(short)\""
             return endPlacement(.off(.failed), task: .failed, cause: PoolLimits.bounded(text))
         }
-        let reasons = failures.enumerated()
-            .map { "(\($0.offset + 1)) Server \(servers[$0.element.server].name) reported: \"\($0.element.cause)\"" }
+        // A repeated failure is listed once.
+        let reasons = failures.indices.filter { !failures[..<$0].contains(failures[$0]) }
+            .map { "Server \(servers[failures[$0].server].name) reported: \"\(failures[$0].cause)\"" }
             .joined(separator: " ")
         endPlacement(
             .off(.failed), task: .failed, cause: PoolLimits.bounded("The automatic start failed \(failures.count) times. \(reasons)"))

@@ -54,7 +54,11 @@ extension VirtualMachine {
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
         let loss =
             placement.image == nil
-            ? "" : " The guest's saved memory is lost, because a resume was under way. The next start will boot the guest from its disks."
+            ? ""
+            : """
+             The machine was resuming, and the guest may already have run. So its saved memory can no longer be used. The next start will \
+             boot the guest from its disks.
+            """
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step
     }

@@ -104,10 +104,10 @@ extension VirtualMachine {
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "A suspend or migration failed, and the guest has not run since. \(failure)"
+                "The guest was halted for a suspend or migration, which failed. The guest is still not running. \(failure)"
             )
         }
-        if case .reboot? = placement.order?.action { return (.requested, "The virtual machine was stopped for a reboot.") }
+        if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }
         if let end = placement.end {
             let sentence = end.reason.sentence + (end.dump.map { " \($0.sentence)" } ?? "")
             guard end.isTooSoon else { return (end.reason, sentence) }

@@ -52,7 +52,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        let remains = failure.map { "The memory image is no longer needed, but server \(name) could not delete it. \($0)" }
+        let remains = failure.map { "Server \(name) could not delete the memory image. \($0)" }
         step.forget(image, remains ?? "Server \(name) has deleted the memory image.")
         return step
     }
@@ -64,7 +64,8 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forget(
-            image, "The memory image is no longer needed. It was not deleted, because server \(servers[image.server].name) \(event).")
+            image,
+            "Server \(servers[image.server].name) \(event) before it could delete the memory image. You can delete the image by hand.")
         return step
     }
 
@@ -101,7 +102,8 @@ extension MachineStep {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
         guard server.isHeard else {
-            return forget(image, "The memory image is no longer needed. It was not deleted, because server \(server.name) is unreachable.")
+            return forget(
+                image, "Server \(server.name) is unreachable, so it cannot delete the memory image. You can delete the image by hand.")
         }
         explain("A stop was requested for the suspended machine, so server \(server.name) is deleting its saved memory.")
     }
@@ -113,7 +115,8 @@ extension MachineStep {
         note(
             .machineImageDiscarded,
             """
-            The suspended virtual machine \(machine.name) was stopped. It had a memory image on \(image.storage(servers)). \(rest)
+            The suspended virtual machine \(machine.name) was stopped, so it no longer needs its memory image on \
+            \(image.storage(servers)). \(rest)
             """)
     }
 }

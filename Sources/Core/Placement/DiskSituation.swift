@@ -164,11 +164,11 @@ extension PlacementRefusal {
                 `ovm vm set \(machine) --preferred SERVER`.
                 """
         case .seenOutside(let copy):
-            return "To stop the unmanaged domain, run `xl shutdown \(copy.domain)` on server \(copy.name). Then try again."
+            return "Run `xl shutdown \(copy.domain)` on server \(copy.name), then try again."
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
-                Make the repository available on the server that should run \(machine). \
+                Make the repository available to the server. \
                 `ovm storage show \(repository)` lists the servers that see the repository.
                 """
         case .storageNotMounted(let root):

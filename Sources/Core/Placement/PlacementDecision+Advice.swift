@@ -94,15 +94,15 @@ extension PlacementRefusal {
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
             return """
-                If the path belongs to a storage folder, check that the folder is mounted. If the file is elsewhere, import it with `ovm \
-                disk import`, and attach the new disk in place of the old one.
+                A storage folder counts only while it is mounted, so check the mounts. To use a file from another folder, import it with \
+                `ovm disk import`, and attach the new disk in place of the old one.
                 """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended:
             return "The machine needs a server with CPUs like those on which it was suspended. Add such a server, \(discard)"
         case .processorDiffers:
-            return "A running machine cannot migrate to such CPUs. If you stop \(machine), it can start on server \(server)."
+            return "A migration needs compatible CPUs. If you stop \(machine), it can start on server \(server)."
         case .hypervisorOlder:
             return "A running machine cannot migrate to an older Xen. If you stop \(machine), it can start on server \(server)."
         case .storageNotShared:

@@ -179,7 +179,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         switch self {
         case .seenOutside(let sighting):
             """
-            cannot run the machine, because the machine is running outside the pool's control (domain \(sighting.domain) on server \
+            must not start the virtual machine while an instance runs outside the pool's control (domain \(sighting.domain) on server \
             \(sighting.name))
             """
         case .notPreferred: "is not a preferred server of this virtual machine"

@@ -41,8 +41,8 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may use \(Self.list(foreign)) as a disk. The same applies to the following settings: \
-                \(Self.list(settings)). Ask an administrator to make this change.
+                Only an administrator may use \(Self.list(foreign)) as a disk. Only an administrator may set \(Self.list(settings)). Ask \
+                an administrator to make this change.
                 """)
         }
         let released = self.settings.releasedPaths
@@ -54,7 +54,7 @@ extension PoolState {
         } else {
             cure =
                 """
-                Ask an administrator to attach the disk, or to release its folder for use by all users: `ovm pool set --release PATH`.
+                Ask an administrator to attach the disk, or to let all users use the disk's folder: `ovm pool set --release FOLDER`.
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")

@@ -79,8 +79,8 @@ extension PoolState {
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name). \
-            \(silence)Resume \(target)\(condition), or discard its memory image: `ovm vm stop \(machine.name) --force`.
+            Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name). \(silence)Resume \
+            \(target)\(condition). To discard the memory image of \(machine.name) instead, run `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

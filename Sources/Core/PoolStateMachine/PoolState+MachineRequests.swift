@@ -214,11 +214,11 @@ extension PoolState {
     /// Refuses a size above the limits with which the machine was started.
     private func checkMaximum(_ machine: VirtualMachine, _ new: MachineRequirements) throws(Refused) {
         let limits = machine.requirements
-        let excess: String? =
+        let excess: (wanted: String, limit: String)? =
             if new.memory > limits.maximumMemory {
-                "\(limits.maximumMemory) of memory, but the request has \(new.memory)"
+                ("\(new.memory)", "\(limits.maximumMemory) (`maxmem`)")
             } else if new.virtualCPUs > limits.maximumVirtualCPUs {
-                "\(limits.maximumVirtualCPUs) virtual CPUs, but the request has \(new.virtualCPUs)"
+                ("\(new.virtualCPUs) virtual CPUs", "\(limits.maximumVirtualCPUs) (`maxvcpus`)")
             } else {
                 nil
             }
@@ -226,8 +226,8 @@ extension PoolState {
         throw Refused(
             .machineStateForbids,
             """
-            Virtual machine \(machine.name) was started with a limit of \(excess). To raise the limit, stop the machine (`ovm vm stop \
-            \(machine.name)`), then repeat the change.
+            Virtual machine \(machine.name) cannot grow to \(excess.wanted) while it runs, because it was started with a maximum of \
+            \(excess.limit). Stop the machine (`ovm vm stop \(machine.name)`), then repeat the change.
             """)
     }
 

@@ -118,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) contains operating system files. Users must not be able to attach them as disks. \
+                The folder \(folder) is not allowed, because users could then attach operating system files as disks. \
                 Choose a folder that contains only disks.
                 """
             )
@@ -129,7 +129,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                At most \(PoolLimits.releasedPaths) paths can be released for use by all users. Take some paths off the list first: `ovm \
+                The list of paths that all users may use is full (\(PoolLimits.releasedPaths) paths). Remove a path first: `ovm \
                 pool set --unrelease PATH`.
                 """)
         }
@@ -177,7 +177,8 @@ extension PoolState {
             texts.append("Accounts with the role `user` or `manager` may now use the files in \(PoolLimits.bounded(path)) as disks.")
         }
         for path in former.releasedPaths where !settings.releasedPaths.contains(path) {
-            texts.append("Accounts with the role `user` or `manager` may no longer use \(PoolLimits.bounded(path)) for new disks.")
+            texts.append(
+                "Accounts with the role `user` or `manager` may no longer attach the files in \(PoolLimits.bounded(path)) as disks.")
         }
         for text in texts { note(entry, .pool, pool?.name ?? "", .settingChanged, text) }
     }

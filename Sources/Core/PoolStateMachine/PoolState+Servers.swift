@@ -132,7 +132,7 @@ extension PoolState {
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .sessionBlocked,
-            "The pool does not use server \(server.name) for now. \(obstacle)")
+            "The pool has stopped using server \(server.name). \(obstacle)")
         moveJobs(from: id, entry)
         return .none
     }

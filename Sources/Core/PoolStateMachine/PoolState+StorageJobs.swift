@@ -148,7 +148,8 @@ extension PoolState {
         for job in storageJobs(on: server) { assign(job) }
         guard servers[server]?.isRemoved == true else { return }
         for job in storageJobs.values.filter({ $0.onlyServer == server }).sorted(by: { $0.id < $1.id }) {
-            giveUp(job, "Server \(directory[server].name) was removed from the pool before it had prepared the repository.", entry)
+            giveUp(
+                job, "Server \(directory[server].name) had not finished preparing the repository when it was removed from the pool.", entry)
         }
     }
 

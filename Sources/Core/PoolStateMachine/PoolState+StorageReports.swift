@@ -151,10 +151,12 @@ extension StorageFindings {
             return "The disk image is larger than \(PoolLimits.volumeMebibytes / 1_048_576) TiB. Use a smaller one."
         }
         let names = members.map(\.name) + [contents?.machine?.name ?? ""]
-        guard members.count <= PoolLimits.packageMembers, names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
+        guard names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
+            return "A name in the OVA file is longer than \(PoolLimits.factBytes) bytes. Unpack the file, and upload its disk images."
+        }
+        guard members.count <= PoolLimits.packageMembers else {
             return """
-                The OVA file exceeds one of two limits: \(PoolLimits.packageMembers) disk images, and \(PoolLimits.factBytes) bytes for \
-                each name. Upload the disk images one by one.
+                The OVA file contains more than \(PoolLimits.packageMembers) disk images. Upload the disk images one by one.
                 """
         }
         return nil

@@ -86,7 +86,7 @@ extension PoolState {
             let news =
                 isApproved
                 ? "Template \"\(name)\" is now approved, so every account may use it."
-                : "Template \"\(name)\" is no longer approved for use by every account."
+                : "Template \"\(name)\" is no longer approved. Only its owner, its group and managers can use it now."
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:

@@ -162,7 +162,7 @@ extension FirstBoot {
         let isHostName =
             (1...63).contains(hostName.utf8.count) && hostName.first != "-" && hostName.utf8.allSatisfy { $0.isInHostName }
         guard isHostName else {
-            throw Refused(.invalidValue, "The host name for the first boot is invalid. Use 1 to 63 letters, digits and hyphens.")
+            throw Refused(.invalidValue, "The guest's host name is invalid. Use 1 to 63 letters, digits and hyphens.")
         }
         let bytes = keys.reduce(0) { $0 + $1.utf8.count }
         guard keys.count <= PoolLimits.firstBootKeys, bytes <= PoolLimits.firstBootKeyBytes,

@@ -95,7 +95,8 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            The new file would get the path \(PoolLimits.bounded(path)), but a virtual machine already uses that path. Choose another name.
+            With this name, the file would get the path \(PoolLimits.bounded(path)), but a virtual machine already uses that path. Choose \
+            another name.
             """)
     }
 

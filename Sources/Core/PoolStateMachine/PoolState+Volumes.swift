@@ -169,7 +169,7 @@ extension PoolState {
         let news =
             isApproved
             ? "\(volume.subject) is now approved, so every account may use it."
-            : "\(volume.subject) is no longer approved for use by every account."
+            : "\(volume.subject) is no longer approved. Only its owner, its group and managers can use it now."
         note(entry, volume, .volumeChanged, news)
     }
 

@@ -177,7 +177,8 @@ package final class PoolAPI: Sendable {
     }
 
     static func noMaster(_ cause: String, suspectsMajority: Bool = true) -> APIRefusal {
-        let majority = " If no server works, check that more than half of the agents are running: `systemctl status ovm-agent`."
+        let majority =
+            " If no server works, run `systemctl status ovm-agent` on each one. More than half of the voting servers must be running."
         var refusal = APIRefusal(
             .noMaster, cause: "The request cannot be handled at the moment. \(SentenceText.of(cause))",
             cure: "Try again, or use another server." + (suspectsMajority ? majority : ""))

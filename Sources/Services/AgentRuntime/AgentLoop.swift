@@ -262,9 +262,9 @@ package actor AgentLoop {
             .halted(
                 """
                 This server (\(ownName)) is locked out of the pool, because an operator has run `ovm pool recover` on another server. \
-                First switch \(ownName) off, so that its virtual machines cannot run twice. Next, on a server that is still in the \
-                pool, such as \(name), run `ovm server declare-dead \(ownName)` and `ovm server remove \(ownName)`. \
-                Then boot \(ownName), rename its data directory, and run `ovm pool join` there.
+                First switch \(ownName) off, so that none of its virtual machines can run on two servers at once. Next, on a server that \
+                is still in the pool, such as \(name), run `ovm server declare-dead \(ownName)` and `ovm server remove \(ownName)`. Then \
+                boot \(ownName), rename its data directory, and run `ovm pool join` there.
                 """))
     }
 

@@ -108,7 +108,7 @@ struct KnownProvider: Sendable {
             switch error.kind {
             case .temporary: throw .unavailable(cause: SentenceText.of(opening, cause: error.cause))
             case .untrusted:
-                let hint = "If the provider uses a private CA, sso.json needs the CA's PEM file in the setting `authorities`."
+                let hint = "If the provider uses a private CA, `authorities` in sso.json must contain the path of the CA's PEM file."
                 throw .unsuitable(cause: "\(opening). \(SentenceText.of(error.cause)) \(hint)")
             case .authoritiesUnreadable: throw .notConfigured(cause: SentenceText.of(error.cause))
             }

@@ -127,7 +127,7 @@ extension PeerNetwork: TransferPort {
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
         guard board.awaited[attempt] == nil else {
             throw TransferFailure(
-                "The target server has already seen this attempt, and an attempt cannot be repeated. Start a new migration.")
+                "The source server connected twice for the same migration, so the target server refused. Start a new migration.")
         }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
@@ -212,7 +212,7 @@ extension PeerNetwork: TransferPort {
         let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
-                network.refuse(id, stream, "The migration did not begin within \(patience.components.seconds) s.")
+                network.refuse(id, stream, "It was not ready to receive the machine within \(patience.components.seconds) s.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

@@ -37,7 +37,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
-        case .unreadableFrame(let reason): "the cause was an unreadable message on that connection. \(reason)"
+        case .unreadableFrame(let reason): "the other side sent an unreadable message. \(reason)"
         case .introducedWrongly: "the other side sent an unexpected message, or claimed to be a different server"
         case .tooManyConsoles: "this agent refused to open another console, because too many are open"
         case .tooOld(let version, let oldest):

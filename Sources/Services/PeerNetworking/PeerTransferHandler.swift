@@ -210,7 +210,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         spoil(failure ?? over)
         // The other end names this server before the cause.
-        shut(failure == stopping ? TransferFailure("The agent there is stopping.") : failure)
+        shut(failure == stopping ? TransferFailure("That server's agent is stopping.") : failure)
     }
 
     /// Closes the channel. Bytes that have arrived completely can still be read.

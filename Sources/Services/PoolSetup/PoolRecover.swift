@@ -67,7 +67,7 @@ package struct PoolRecover: Sendable {
             throw .invalid(
                 cause: "Server \(server.name) still answers at \(address). A recovery now could leave the pool with two masters.",
                 cure: """
-                    If the pool works, you need no recovery. Otherwise stop the agent on \(server.name) \
+                    Recover only if the pool does not work. In that case, stop the agent on \(server.name) \
                     (`systemctl disable --now ovm-agent`), then repeat this command.
                     """)
         }
@@ -119,8 +119,8 @@ extension PoolRecover {
         return """
             Recover the pool only if at least half of the voting servers are permanently lost.
 
-            If several servers are left, run this command on each of them to find the newest data:
-              Each server prints two numbers at this prompt, term and index. Note them, then press Enter to cancel.
+            If several servers are left, first find the one with the newest data.
+              Run `ovm pool recover` on each, note the term and the index that it prints, and press Enter to cancel.
               Recover only on the server with the highest term. If the terms are equal, choose the highest index.
               This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
 
@@ -128,7 +128,7 @@ extension PoolRecover {
               Changes that are stored only on the other servers (\(others)) will be lost.
               The virtual machines on those servers (\(recovery.machinesElsewhere) in total) stay Unknown until you declare the \
             servers dead.
-              Switch those servers off before you continue. Otherwise a virtual machine could run twice and corrupt its disks.
+              Switch those servers off before you continue. Otherwise a virtual machine could run on two servers and corrupt its disks.
               Never start the agents of those servers with their old data, even if the servers still work.
 
 

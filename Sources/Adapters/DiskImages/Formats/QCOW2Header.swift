@@ -34,10 +34,14 @@ enum QCOW2Header {
                 "Decrypt it on your computer with `qemu-img convert`, then upload the result. See \"secret\" in qemu-img(1).")
         }
         let bits: UInt32 = fields.number(at: 20)
-        guard clusterBits.contains(bits) else { throw image.refusal("has a damaged qcow2 header", "Upload the file again.") }
+        guard clusterBits.contains(bits) else {
+            throw image.refusal("has a damaged qcow2 header", "Get an intact copy of the file, then upload that.")
+        }
         var headerBytes = Int64(shortBytes)
         if version == 3 { headerBytes = try checkFeatures(image) }
-        guard (1 << Int64(bits)) >= headerBytes else { throw image.refusal("has a damaged qcow2 header", "Upload the file again.") }
+        guard (1 << Int64(bits)) >= headerBytes else {
+            throw image.refusal("has a damaged qcow2 header", "Get an intact copy of the file, then upload that.")
+        }
         try checkExtensions(of: image, from: headerBytes, to: Int64(1) << Int64(bits))
         return Int64(clamping: fields.number(at: 24, as: UInt64.self))
     }
@@ -61,7 +65,7 @@ enum QCOW2Header {
 
     /// Looks through the extensions, which are between the header and the end of the first cluster.
     private static func checkExtensions(of image: ForeignBytes, from start: Int64, to end: Int64) throws(VolumeError) {
-        let damaged = image.refusal("has a damaged qcow2 header", "Upload the file again.")
+        let damaged = image.refusal("has a damaged qcow2 header", "Get an intact copy of the file, then upload that.")
         let cluster = try image.bytes(at: 0, most: Int(end))
         let fields = Fields(bytes: cluster, order: .big)
         var offset = Int(start)

@@ -58,7 +58,7 @@ enum VHDXHeader {
     }
 
     private static func damaged(_ image: ForeignBytes) -> VolumeError {
-        image.refusal("has a damaged VHDX header", "Upload the file again.")
+        image.refusal("has a damaged VHDX header", "Get an intact copy of the file, then upload that.")
     }
 
     private static func identifier(at offset: Int, _ fields: Fields) -> Identifier { Array(fields.bytes[offset..<offset + 16]) }

@@ -19,7 +19,7 @@ enum VMDKHeader {
         // With a size of 0, QEMU takes the description for a list of other files. Without a description, the file is a part of a disk.
         guard sectors > 0, place > 0 else { throw isPart(of: image) }
         guard place <= image.length / ImageHeader.sectorBytes, length <= longestDescription / 512 else {
-            throw image.refusal("has a damaged VMDK header", "Upload the file again.")
+            throw image.refusal("has a damaged VMDK header", "Get an intact copy of the file, then upload that.")
         }
         let description = try image.bytes(at: place * ImageHeader.sectorBytes, most: Int(length * ImageHeader.sectorBytes))
         try check(description, of: image, isWhole: true)

@@ -57,7 +57,11 @@ struct Sandbox: Sendable {
             guard output.count + part.count <= Self.outputLimit else {
                 throw VolumeError(
                     .other,
-                    "The disk image may be damaged. \(job.program) printed an unusually long report about it. Choose another disk image.")
+                    """
+                    The disk image cannot be checked, because the output of \(job.program) is too long. The image may be damaged. Choose \
+                    another disk image.
+                    """
+                )
             }
             output += part
         }

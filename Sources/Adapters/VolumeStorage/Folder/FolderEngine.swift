@@ -31,9 +31,8 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If \(root.path) is already a repository, look up its UUID with \
-                `ovm storage show REPOSITORY`. Write that UUID into the file, in the form {"identity": "..."}. If you are adding a new \
-                repository, delete the file, then try again.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. To add a new repository, delete the file and try again. To \
+                repair an existing repository, write {"identity": "UUID"} into the file, with the UUID from `ovm storage show REPOSITORY`.
                 """)
         }
         return identity

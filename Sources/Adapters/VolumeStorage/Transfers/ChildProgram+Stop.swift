@@ -21,7 +21,7 @@ extension ChildProgram {
         case .success(let end): return end
         case .failure(let failure):
             throw .other(
-                "The program \(path) cannot be run: \(SystemText.error(failure.code)). Install its package on all servers, then try again.")
+                "The program \(path) cannot be run: \(SystemText.error(failure.code)). Install the program on all servers, then try again.")
         }
     }
 }

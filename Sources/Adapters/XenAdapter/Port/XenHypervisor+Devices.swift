@@ -128,7 +128,8 @@ extension XenHypervisor {
         throw XenFailure(
             what,
             reason: """
-                QEMU has a bug: it crashes if a CD goes into a drive that was empty at boot. Stop the virtual machine, then insert the CD.
+                The drive was empty at boot, and a bug in QEMU would crash the virtual machine. Stop the virtual machine, then insert the \
+                CD.
                 """)
     }
 

@@ -66,7 +66,11 @@ extension XenHypervisor {
         for _ in 0..<30 {
             do throws(XenFailure) { return try remove(path, what) } catch {
                 log.warning(
-                    "The guest cannot continue until its memory image is deleted. \(error.reason) The agent will retry the deletion.")
+                    """
+                    The guest's memory was restored, but the guest stays paused until the used memory image is deleted. \(error.reason) \
+                    The agent will retry the deletion.
+                    """
+                )
                 sleep(10)
             }
         }

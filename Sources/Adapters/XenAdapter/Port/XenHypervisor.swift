@@ -169,7 +169,8 @@ package final class XenHypervisor: HypervisorPort {
                         of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut: return .failed(cause: "Xen did not \(what) in time. Xen may still be working on it.")
-            case .cancelled: return .failed(cause: "The attempt to \(what) was cancelled. Xen may still complete it.")
+            case .cancelled:
+                return .failed(cause: "The agent no longer waits for Xen to \(what). Check the machine's status with `ovm vm ls`.")
             }
         }
     }

@@ -121,7 +121,12 @@ struct DiskSpecificationReader {
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else if isFree(.virtualDevice) && Self.looksLikeDevice(value) {
-                note("The disk's format is not set, so ovm assumes `raw`. If you also use xl, add the format, as in /OVS/a.img,raw,xvda,w.")
+                note(
+                    """
+                    The disk's format is not set, so ovm assumes `raw`. To use this vm.cfg with xl too, add the format, as in \
+                    /OVS/a.img,raw,xvda,w.
+                    """
+                )
                 placed.insert(.virtualDevice)
                 try setVirtualDevice(value)
             } else {
@@ -209,7 +214,7 @@ extension DiskSpecificationReader {
         }
         guard disk.isCDROM, disk.access != .read else { return }
         if given.contains(.access) {
-            note("CD drives are read-only, so the write access of \(disk.virtualDevice) is ignored.")
+            note("The access mode is ignored for \(disk.virtualDevice), because CD drives are always read-only.")
         }
         disk.access = .read
     }

@@ -49,7 +49,7 @@ struct InterfaceSpecificationReader {
             noteSecond("trusted")
             interface.isTrusted = flag == "trusted"
         default:
-            note("The interface parameter \(DisplayText.quoted(flag)) has no effect. Write key=value, such as bridge=xenbr0.")
+            note("The interface parameter \(DisplayText.quoted(flag)) is ignored, because it is not in the form key=value.")
             interface.others.append(DeviceParameter(key: flag, value: nil))
         }
     }

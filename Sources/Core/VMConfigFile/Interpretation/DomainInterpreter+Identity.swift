@@ -4,7 +4,11 @@ extension DomainInterpreter {
             throw refusal(
                 at: end, cause: "The key `name` is missing.", cure: "Add a line such as name = \"web01\".")
         }
-        let cure = "Use 1 to \(ConfigurationLimits.nameBytes) bytes, with no slashes, no control characters and no spaces at either end."
+        let cure =
+            """
+            Use 1 to \(ConfigurationLimits.nameBytes) bytes, without slashes or control characters. The name must not begin or end with a \
+            space.
+            """
         guard let name = try text("name") else { throw refusal(at: entry.value.position, cause: "The name is empty.", cure: cure) }
         let isOdd =
             name.value.unicodeScalars.contains { $0 == "/" || DisplayText.isUnprintable($0) }

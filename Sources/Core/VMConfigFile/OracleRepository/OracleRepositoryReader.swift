@@ -129,8 +129,8 @@ struct OracleRepositoryReader {
                 configuration,
                 """
                 \(machine) uses \(DisplayText.printable(target)), but that file is missing from the repository at \
-                \(DisplayText.printable(location)). If the file is in another repository, adopt that repository too. Otherwise, restore \
-                the file.
+                \(DisplayText.printable(location)). If Oracle VM kept the file in another repository, adopt that one too. Otherwise, \
+                restore the file.
                 """)
             return nil
         }
@@ -166,7 +166,7 @@ struct OracleRepositoryReader {
         for file in files where file.bytes >= Self.smallestDisk && ownerByPath[file.path] == nil && !Self.isHidden(file.path) {
             let parts = file.path.split(separator: "/")
             guard let folder = parts.first, OracleFolder(rawValue: String(folder))?.hasMachines == true else { continue }
-            report(file.path, "No virtual machine uses \(file.path) (\(file.bytes >> 20) MiB). Delete it if nobody needs it.")
+            report(file.path, "No virtual machine uses \(file.path) (\(file.bytes >> 20) MiB). Delete the file if nobody needs it.")
         }
     }
 

@@ -51,7 +51,7 @@ extension ConfigurationParser {
             scanner.skipBlanks(acrossLines: true)
             if !scanner.skip(",") && !scanner.isAt("}") {
                 try refuseUnclosed(openedAt: position)
-                throw refuseAfterValue(cure: "Add a comma or a closing \"}\" before it.")
+                throw refuseAfterValue(cure: "A comma or a closing \"}\" is expected.")
             }
         }
     }

@@ -21,7 +21,9 @@ extension ConfigurationParser {
         var count = 0
         while let prefixLength = stringPrefixLength() {
             if count == 1 {
-                warnings.add("Two adjacent strings are joined. A comma may be missing between them.", at: scanner.position)
+                warnings.add(
+                    "Two strings have no comma between them, so ovm reads them as one string. Add a comma if you meant two.",
+                    at: scanner.position)
             }
             count += 1
             try parseString(prefixLength: prefixLength, startedAt: position, into: &bytes)

@@ -129,7 +129,7 @@ struct ConfigurationParser {
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
                 cure:
                     """
-                    Write only digits, without a unit or leading zeros. If this key takes text instead of a number, put the value in quotes.
+                    Write a number without a unit or leading zeros (memory is in MiB, such as 4096), or put text in quotes.
                     """
             )
         }

@@ -15,7 +15,7 @@ struct PoolDemoCommand: AsyncParsableCommand {
             127.0.0.1.
 
             The demonstration creates a pool with several servers and a repository for disks, and starts some virtual machines. To show a \
-            failover, it then kills the master and restarts it. The pool keeps running until you press Ctrl-C.
+            failover, the demo then kills and restarts the master's agent. The pool keeps running until you press Ctrl-C.
 
               ovm pool demo --servers 5 --detach
               ovm pool demo --stop

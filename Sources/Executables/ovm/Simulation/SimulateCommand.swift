@@ -64,7 +64,7 @@ struct SimulateCommand: AsyncParsableCommand {
         if let seed { return seed...seed }
         let parts = (seeds ?? "").components(separatedBy: "..").compactMap { UInt64($0) }
         guard parts.count == 2, parts[0] <= parts[1], parts[1] - parts[0] < 10_000_000 else {
-            throw ValidationError("\(seeds ?? "") is not a range of seeds. Enter a range such as 1..100.")
+            throw ValidationError("\(seeds ?? "") is not a range of seeds. Write a range with two dots, such as 1..100.")
         }
         return parts[0]...parts[1]
     }

@@ -17,7 +17,7 @@ extension PoolClient {
         guard let own = try await accounts().accounts.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
-                    Add an account name to the command. You have no account of your own, because you are logged in as the server itself. \
+                    Specify which account you mean. You are using the server's own credentials, which belong to no account. \
                     `ovm account ls` lists the accounts.
                     """)
         }

@@ -8,7 +8,7 @@ package enum ExplanationText {
             table.note =
                 "\(obstacle) The table compares the servers for a later start of \(explanation.machine)."
         } else {
-            let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, because no server can run it."
+            let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, for the reasons in the table."
             table.note = "\(explanation.machine) \(verdict)" + (explanation.cure.map { " \($0)" } ?? "")
         }
         return table
@@ -37,7 +37,7 @@ package enum ExplanationText {
         if let obstacle = check.obstacle { return "\(check.machine) cannot migrate now. \(obstacle)" }
         guard let chosen = check.chosen else {
             // A suitable server is not chosen only if the operator has asked for another one.
-            let cause = check.servers.contains { $0.refusal == nil } ? " to the requested server." : ", because no other server can run it."
+            let cause = check.servers.contains { $0.refusal == nil } ? " to the requested server." : ", for the reasons in the table."
             return "\(check.machine) cannot migrate\(cause)" + (check.cure.map { " \($0)" } ?? "")
         }
         return """

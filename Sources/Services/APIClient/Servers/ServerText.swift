@@ -83,7 +83,7 @@ package enum ServerText {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
             for machine in machines { table.add([machine.name, machine.status]) }
             let status = server.status == "dead" ? "declared dead" : server.status
-            let text = "\(name) is in maintenance, but it is \(status), so its virtual machines cannot move. \(cure)"
+            let text = "\(name) is in maintenance. Its virtual machines cannot move, because the server is \(status). \(cure)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
         var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true), .init("FITS ON ANOTHER SERVER")])

@@ -58,7 +58,7 @@ extension PoolClient {
         return DiskChange(
             changed: changed,
             note: """
-                The guest might no longer boot, because \(found.device) was detached. To attach the disk again, run \
+                If \(found.device) was the boot disk, the guest will not boot. To attach the disk again, run \
                 `ovm vm disk attach \(machine) '\(found.text(named: name))'`.
                 """)
     }

@@ -23,7 +23,7 @@ extension PoolClient {
         if !volume.machines.isEmpty { return "\(disk) was kept, because it is used by \(volume.machines.joined(separator: ", "))." }
         if let template = volume.template { return "\(disk) was kept, because it is used by template \"\(template)\"." }
         let owner = volume.owner.map { " (owner: \($0))" } ?? ""
-        return "\(disk)\(owner) was kept, either because something else uses it or because you may not delete it."
+        return "\(disk)\(owner) was kept, either because something else uses it or because you lack the permission to delete it."
     }
 
     /// The message after a virtual machine was deleted with its disks, which names the disks that stay.

@@ -170,7 +170,8 @@ package struct VolumeUpload: Sendable {
             return SentenceText.of("The connection to the server failed", cause: ConnectionFailureText.text(of: failure))
         case let error as ClientError where error.meansNothingDone: return "No Server Pool Master can be reached."
         case ClientError.problem(let problem) where problem.kind == .notFound:
-            throw .taskFailed(cause: "Somebody cancelled the upload or deleted the unfinished file. Repeat the command to begin again.")
+            throw .taskFailed(
+                cause: "Somebody cancelled the upload or deleted the unfinished file. To restart the upload, run the same command again.")
         case let error as ClientError: throw error
         default: throw ClientError.unexpected(error, in: "The upload")
         }

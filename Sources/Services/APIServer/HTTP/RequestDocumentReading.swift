@@ -53,7 +53,7 @@ enum RequestDocumentReading {
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context):
             "The request's body has a value of the wrong type at \(APIRefusal.shown(path(context.codingPath)))."
         case DecodingError.dataCorrupted(let context) where !context.codingPath.isEmpty:
-            "The request's body has an invalid value at \(APIRefusal.shown(path(context.codingPath)))."
+            "The request's body has an invalid value in the field \(APIRefusal.shown(path(context.codingPath)))."
         default: "The request's body is not JSON."
         }
     }

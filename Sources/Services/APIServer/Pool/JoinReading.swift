@@ -64,7 +64,7 @@ struct JoinReading: Sendable {
             let reason = error.message.split(separator: ". ").prefix(1).joined()
             throw APIRefusal(
                 .badRequest, cause: "The joining server sent an unusable certificate signing request. \(reason).",
-                cure: "Run `ovm pool join` again. If that fails too, install the pool's version of ovm on the joining server.")
+                cure: "Run `ovm pool join` again. If that fails too, check that all servers have the same version of ovm.")
         }
     }
 

@@ -70,7 +70,7 @@ extension PoolAPI {
                 cure: "Clients need a valid address for that server. Set one with `ovm pool join --query HOST:PORT`.")
         }
         return APIRefusal(
-            .badRequest, cause: "The server that received the join request has a fault. \(error.message)",
+            .badRequest, cause: "The pool member that you contacted could not issue a certificate. \(error.message)",
             cure: "Then run `ovm pool join` again.")
     }
 

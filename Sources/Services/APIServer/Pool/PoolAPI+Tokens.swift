@@ -76,8 +76,7 @@ extension PoolAPI {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
             throw APIRefusal(
-                .badRequest, cause: "The request lists too many roles.",
-                cure: "The only roles are `vm` and `utility`. Do not list a role twice.")
+                .badRequest, cause: "The request lists more than two roles.", cure: "List `vm`, `utility` or both.")
         }
         for word in words {
             guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm` or `utility`") }

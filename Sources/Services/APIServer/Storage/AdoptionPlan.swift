@@ -62,7 +62,7 @@ struct AdoptionPlan: Sendable {
 
     private static func explanation(of fault: UnusableFile.Fault) -> String {
         switch fault {
-        case .link: "It is a symbolic link. Adopt the repository that contains the real file."
+        case .link: "It is a symbolic link. If the link points into another repository, adopt that repository too."
         case .special: "It is not a regular file."
         case .badName: "Its name has control characters (shown as ?), or is too long. Rename the file, then try again."
         case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."

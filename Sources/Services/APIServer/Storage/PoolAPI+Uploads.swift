@@ -110,7 +110,8 @@ extension PoolAPI {
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
         uploadNotReady(
-            "The upload (task \(task)) cannot begin yet. \(cause)", cure: "The file was not stored, so send it again later.")
+            "The file was not uploaded, because task \(task) has no server yet. \(cause)",
+            cure: "Send the file again when the task has a server.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {
@@ -158,7 +159,7 @@ extension PoolView {
         guard task.state.hasEnded else {
             throw APIRefusal(
                 .notFound, cause: "Task \(task.id) is not an upload.",
-                cure: "To find the right address, read the field `uploadTo` of the volume: GET /v1/volumes/{name}.")
+                cure: "Send the file to the URL in the field `uploadTo` of your disk or ISO file (GET /v1/volumes/{name}).")
         }
         throw PoolAPI.endedUpload(task.id, task.state, cause: task.cause)
     }

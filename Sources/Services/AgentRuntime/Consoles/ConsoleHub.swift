@@ -87,7 +87,7 @@ actor ConsoleHub {
         guard let place = seats[seat] else { return nil }
         if place.lost > 0 {
             seats[seat]?.lost = 0
-            return Array("\r\n[ovm: \(place.lost) bytes are missing here, because this viewer was too slow]\r\n".utf8)
+            return Array("\r\n[ovm: \(place.lost) bytes of output were skipped here, because your connection could not keep up]\r\n".utf8)
         }
         guard !place.kept.isEmpty else { return nil }
         let bytes = Array(place.kept.prefix(ConsoleLimits.pieceBytes))

@@ -126,8 +126,7 @@ struct AccountCommand: AsyncParsableCommand {
             commandName: "rotate-token", abstract: "Replace all tokens of an account with a new one.",
             discussion: """
                 The account's old tokens and login sessions stop working immediately. \
-                The account named admin also has a client certificate, in /var/lib/ovm/operator. \
-                That certificate stops working when you replace admin's tokens.
+                If the account is admin, its client certificate in /var/lib/ovm/operator stops working too.
 
                 If you name someone else's account, the command prints the new token. \
                 With --pool-file, the command writes the token to a new pool file instead.
@@ -155,7 +154,8 @@ struct AccountCommand: AsyncParsableCommand {
                 guard target.poolFile == nil else {
                     throw ValidationError(
                         """
-                        Omit --pool-file when you replace your own token. Your own token is always saved in \(store.path).
+                        --pool-file cannot be used when you replace your own token. Your token is always saved in your current pool file, \
+                        \(store.path).
                         """)
                 }
                 let changed = try await client.replaceOwnToken(of: account.name, in: store)

@@ -13,8 +13,8 @@ struct LoginCommand: AsyncParsableCommand {
             permissions of your account. The login is saved in your pool file. It lasts 12 hours, or until you run `ovm logout`.
 
             If this computer has no pool file yet, add --server. The command then shows the fingerprint of that server's key. Ask an \
-            administrator to compare it with the line 'key' in `ovm server show`. If they differ, do not continue: somebody else could \
-            receive your password.
+            administrator to compare that fingerprint with the line 'key' in `ovm server show`. If they differ, do not continue: somebody \
+            else could receive your password.
 
             With --sso, the command shows a URL and a code. Open the URL in a browser on any computer, and confirm the login there.
 
@@ -141,7 +141,11 @@ struct LogoutCommand: AsyncParsableCommand {
         try await ClientSession.run(options) { client, console in
             guard let store = client.query.store, try store.read().session != nil else {
                 Console.complain(
-                    "There is no `ovm login` session to log out of. To revoke an account token instead, run `ovm account token rm`.")
+                    """
+                    You did not log in with `ovm login`, so there is no session to end. If you use an account token, you can revoke it \
+                    with `ovm account token rm`.
+                    """
+                )
                 throw ExitCode(1)
             }
             do throws(ClientError) {

@@ -48,7 +48,10 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "This list is incomplete. The pool no longer stores old tag changes (event number \(index) or lower).\n")
+                        """
+                        This list is incomplete. Changes to tags up to event \(index) are missing, because the pool no longer stores them.\n
+                        """
+                    )
                 }
             }
         }

@@ -10,8 +10,10 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             While a virtual machine runs, you can change --memory and --vcpus, up to the maxmem and maxvcpus of its vm.cfg. To take away \
             more than half of the current memory, add --force. This is risky, because the guest may run out of memory.
 
-            To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "". To \
-            move a virtual machine that has local disks, copy the disks to the new server. Then set --preferred to that server.
+            To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
+
+            A virtual machine with local disks cannot migrate. To move it, stop it and copy its disks to another server. Then set \
+            --preferred to that server, and start the machine.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).

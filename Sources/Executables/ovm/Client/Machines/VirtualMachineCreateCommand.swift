@@ -23,8 +23,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create -f web01.cfg
               ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
 
-            After a server loses power, the pool restarts the virtual machines that were running there. To exclude this virtual machine, \
-            add --autostart off.
+            After a server loses power, the pool restarts the virtual machines that were running there. To prevent that restart for this \
+            virtual machine, add --autostart off.
             """)
 
     @OptionGroup var options: ClientOptions
@@ -114,8 +114,7 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With a template, each --disk sets the size of the template's next disk. If the template has no more disks, --disk adds a \
-                new one.
+                With a template, the first --disk sets the size of the new machine's first disk, and so on. Any further --disk adds a disk.
                 """,
             valueName: "size"),
         completion: .diskNames)

@@ -46,7 +46,11 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         guard name != nil || file != nil else { throw ValidationError("Enter the name of a virtual machine, or specify a vm.cfg with -f.") }
         guard file != nil || preferred == nil && tag.isEmpty else {
             throw ValidationError(
-                "--preferred and --tag work only with -f. For a virtual machine that is already in the pool, omit --preferred and --tag.")
+                """
+                --preferred and --tag apply only to a new virtual machine from a vm.cfg file (-f FILE). For a virtual machine that is \
+                already in the pool, omit both options.
+                """
+            )
         }
     }
 

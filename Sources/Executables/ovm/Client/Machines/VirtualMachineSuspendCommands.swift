@@ -38,7 +38,7 @@ struct VirtualMachineResumeCommand: AsyncParsableCommand {
         discussion: """
               ovm vm resume web01
               ovm vm resume --tag team=night
-              ovm vm stop web01 --force    # discard the saved memory; do not resume
+              ovm vm stop web01 --force    # instead of a resume: discard the saved memory
 
             If the server fails during the resume, the saved memory is lost. The virtual machine then boots normally at its next start.
             """)

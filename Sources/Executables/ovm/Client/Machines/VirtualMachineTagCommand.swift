@@ -90,9 +90,9 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
             commandName: "rm", abstract: "Remove a tag.",
             discussion: """
                   ovm vm tag rm web01 owner/team
-                  ovm vm tag rm '*' owner/team --tag owner/team=storage
+                  ovm vm tag rm '*' env --tag env=test
 
-                The last example removes the tag owner/team wherever its value is "storage".
+                The last example removes the tag "env" from all virtual machines that have env=test.
                 """, aliases: ["delete"])
 
         @OptionGroup var options: ClientOptions

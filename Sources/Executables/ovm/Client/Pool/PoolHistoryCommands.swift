@@ -51,7 +51,13 @@ enum HistoryPointArgument: ExpressibleByArgument, Sendable {
         case .index(let index): return index
         case .time(let time):
             guard let event = try await client.events(last: 1, filter: EventFilterText(to: time)).events.last else {
-                throw .badRequest(cause: "There is no event before that time. Choose a later time. To list events, run `ovm event ls`.")
+                throw .badRequest(
+                    cause:
+                        """
+                        The pool's history does not go back to the time that you entered. Choose a later time. To list events, run `ovm \
+                        event ls`.
+                        """
+                )
             }
             return event.index
         }
@@ -65,8 +71,8 @@ struct PoolDiffCommand: AsyncParsableCommand {
         discussion: """
             Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes.
 
-            `4711..4800` lists the changes after index 4711, up to index 4800. `4711..` and `4711` both list all changes after index 4711. \
-            Each change is shown with its author, time and reason.
+            The range `4711..4800` lists the changes after index 4711, up to index 4800. If you omit the end of the range, the list goes \
+            up to the present. Each change is shown with its author, time and reason.
 
               ovm pool diff 4711
               ovm pool diff 4711..4800

@@ -17,7 +17,8 @@ struct TemplateCommand: AsyncParsableCommand {
             commandName: "create", abstract: "Make a template from a virtual machine.",
             discussion: """
                 First log in to the guest and delete any keys and passwords that new virtual machines must not inherit. Then stop the \
-                virtual machine and run this command. The command copies the disks into a new template, and leaves the original unchanged.
+                virtual machine and run this command. The command copies the disks into a new template, and does not change the virtual \
+                machine.
 
                   ovm template create web01
                   ovm template create web01 --name web --description "nginx, as of May"
