@@ -49,8 +49,8 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
             "Invalid TLS data arrived\(queue.clause). A proxy or faulty network hardware can cause this."
         case .tooMuchBuffered(let limit):
             """
-            The TLS connection was closed, because more than \(limit) received bytes were waiting to be processed. This computer may be \
-            overloaded.
+            The TLS connection was closed, because more than \(limit) received bytes were waiting to be processed. The receiving side may \
+            be overloaded.
             """
         case .configurationRefused(let error):
             error.message

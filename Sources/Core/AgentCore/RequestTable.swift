@@ -83,7 +83,12 @@ struct RequestTable: Sendable {
     private static func answer(_ outcome: CommandOutcome, at index: LogIndex) -> WriteAnswer {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
         return .unknown(
-            cause: "two agents use the same server name. If you have cloned a server, switch the copy off")
+            cause:
+                """
+                the pool confused it with a request from a second agent that has the same server name. If you have cloned a server, switch \
+                the copy off
+                """
+        )
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

@@ -13,7 +13,7 @@ extension VirtualMachine {
         if case .suspend? = former.order?.action { step.endTask(.failed, cause: end.reason.sentence) }
         guard step.server.isHeard else { return step }
         if step.machine.isDumpAwaited {
-            step.explain("\(end.reason.sentence) Server \(step.server.name) is first dumping the guest's memory.")
+            step.explain("\(end.reason.sentence) Server \(step.server.name) is dumping the guest's memory.")
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
             let cause = """

@@ -127,8 +127,8 @@ extension VirtualMachine {
         case .stop, .reboot: return insist(on: .unpause(domain: domain.domain), attempts, agent)
         case .unpause: return nextUnpauseStep(domain, attempts)
         case .start, .pause: return .report(.paused)
-        case .suspend: return failed("Unpause the guest first, then try again.")
-        case .migrate: return failed("Unpause the guest first, then try again.")
+        case .suspend: return failed("A paused virtual machine cannot be suspended. Unpause it, then try again.")
+        case .migrate: return failed("A paused virtual machine cannot migrate. Unpause it, then try again.")
         case .resize: return nextStepOfPausedResize(domain, attempts)
         case .changeDevice: return nextStepOfPausedDevice(attempts)
         case nil: return .wait

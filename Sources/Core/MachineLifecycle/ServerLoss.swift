@@ -57,7 +57,7 @@ extension VirtualMachine {
             ? ""
             : """
              The machine was resuming, and the guest may already have run. So its saved memory can no longer be used. The next start will \
-             boot the guest from its disks.
+            boot the guest from its disks.
             """
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step

@@ -104,7 +104,7 @@ extension VirtualMachine {
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "The guest was halted for a suspend or migration, which failed. The guest is still not running. \(failure)"
+                "A suspend or migration froze the guest and then failed. \(failure)"
             )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }

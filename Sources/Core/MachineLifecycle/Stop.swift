@@ -52,8 +52,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        let remains = failure.map { "Server \(name) could not delete the memory image. \($0)" }
-        step.forget(image, remains ?? "Server \(name) has deleted the memory image.")
+        step.forget(image, failure.map { "Server \(name) reported: \"\($0)\"" } ?? "Server \(name) has deleted the memory image.")
         return step
     }
 

@@ -168,7 +168,7 @@ extension PlacementRefusal {
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
-                Make the repository available to the server. \
+                Mount or connect the repository's storage. \
                 `ovm storage show \(repository)` lists the servers that see the repository.
                 """
         case .storageNotMounted(let root):

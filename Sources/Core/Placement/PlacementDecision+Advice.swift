@@ -94,8 +94,8 @@ extension PlacementRefusal {
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
             return """
-                A storage folder counts only while it is mounted, so check the mounts. To use a file from another folder, import it with \
-                `ovm disk import`, and attach the new disk in place of the old one.
+                Check that the disk's storage is mounted. If that does not help, import the disk's file with `ovm disk import`, and attach \
+                the new disk in place of the old one.
                 """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")

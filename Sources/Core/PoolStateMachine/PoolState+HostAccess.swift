@@ -41,8 +41,8 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may use \(Self.list(foreign)) as a disk. Only an administrator may set \(Self.list(settings)). Ask \
-                an administrator to make this change.
+                Only an administrator may use \(Self.list(foreign)) as a disk. The vm.cfg also has settings that only an administrator may \
+                choose (\(Self.list(settings))). Ask an administrator to make this change.
                 """)
         }
         let released = self.settings.releasedPaths

@@ -212,7 +212,8 @@ extension PeerNetwork: TransferPort {
         let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
-                network.refuse(id, stream, "It was not ready to receive the machine within \(patience.components.seconds) s.")
+                network.refuse(
+                    id, stream, "The target server was not ready to receive the machine within \(patience.components.seconds) s.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

@@ -67,7 +67,7 @@ extension XenHypervisor {
             do throws(XenFailure) { return try remove(path, what) } catch {
                 log.warning(
                     """
-                    The guest's memory was restored, but the guest stays paused until the used memory image is deleted. \(error.reason) \
+                    The guest's memory was restored, but the guest stays paused until the image file is deleted. \(error.reason) \
                     The agent will retry the deletion.
                     """
                 )

@@ -129,7 +129,7 @@ struct ConfigurationParser {
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
                 cure:
                     """
-                    Write a number without a unit or leading zeros (memory is in MiB, such as 4096), or put text in quotes.
+                    Write it without a unit or leading zeros. Memory is in MiB, such as 4096. Only a setting that takes text needs quotes.
                     """
             )
         }

@@ -47,7 +47,7 @@ extension PoolAPI {
             cure:
                 """
                 Read the current state again, for example with GET /v1/vms. Then watch again, with `since` set to the index in the \
-                response. If you need several requests, use the lowest index in their responses.
+                response. If you read the state with several requests, set `since` to the lowest index in their responses.
                 """
         )
     }

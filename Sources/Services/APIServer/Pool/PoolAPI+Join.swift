@@ -70,8 +70,8 @@ extension PoolAPI {
                 cure: "Clients need a valid address for that server. Set one with `ovm pool join --query HOST:PORT`.")
         }
         return APIRefusal(
-            .badRequest, cause: "The pool member that you contacted could not issue a certificate. \(error.message)",
-            cure: "Then run `ovm pool join` again.")
+            .badRequest, cause: "The pool member that you contacted reported: \"\(error.message)\"",
+            cure: "Fix that on the pool member, then run `ovm pool join` here again.")
     }
 
     /// Checks a join by applying it to a copy of the state, which is then discarded.

@@ -110,8 +110,7 @@ extension PoolAPI {
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
         uploadNotReady(
-            "The file was not uploaded, because task \(task) has no server yet. \(cause)",
-            cure: "Send the file again when the task has a server.")
+            "The upload (task \(task)) is not ready for the file. \(cause)", cure: "Send the file again when a server is available.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {
