@@ -61,7 +61,7 @@ step "HVM: the CD is inserted again" 'pool vm cd insert hvm /nfs/second.iso --dr
 # The device model of Debian 12 (7.2.22) crashes if a CD is inserted into a drive that was empty at the start, unless it is restricted.
 if [ "$RESTRICTED" = 0 ]; then
   step "HVM: a drive that was empty is refused" 'if pool vm cd insert hvm /nfs/second.iso --drive hdd; then exit 1; fi
-  grep -o "QEMU has a bug[^.]*" "$work/words" | tee "$work/refusal"; rests hvm; [ -n "$(in_dom0 device_models)" ]; is hvm Running; cat "$work/refusal"'
+  grep -o "The drive was empty[^.]*" "$work/words" | tee "$work/refusal"; rests hvm; [ -n "$(in_dom0 device_models)" ]; is hvm Running; cat "$work/refusal"'
 else
   step "HVM: a drive that was empty takes a CD too" 'pool vm cd insert hvm /nfs/first.iso --drive hdd; rests hvm
   [ -n "$(in_dom0 device_models)" ]; is hvm Running; [ "$(held first.iso)" -ge 1 ]; echo in'

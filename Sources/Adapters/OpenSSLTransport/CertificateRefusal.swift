@@ -59,7 +59,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .unknownServer(let identity):
             """
             The remote server claims ID \(identity.serverID?.description ?? identity.uri), but its TLS key is not registered for that ID. \
-            If `ovm server ls -o wide` does not list the ID, that server is no longer a member, and must join the pool again.
+            Look for that ID in `ovm server ls -o wide`. If the ID is missing, the remote server must join the pool again. If it is \
+            listed, the remote server has the wrong key.
             """
         case .authorityNotPresented:
             """

@@ -101,7 +101,7 @@ extension FactsDocument {
             }
             // One PiB is 2^30 MiB.
             guard (0...1_024 * 1_024 * 1_024).contains(root.mebibytes) else {
-                throw DocumentFault("the size (key `mebibytes`) of the storage \(root.path) must be 0 to 1073741824")
+                throw DocumentFault("the key `mebibytes` of the storage \(root.path) must be from 0 to 1073741824")
             }
             guard root.identity.map({ (1...SimulatedHostLimits.nameBytes).contains($0.utf8.count) }) ?? true else {
                 throw DocumentFault(

@@ -19,7 +19,7 @@ package enum SimulatedHostError: Error, Hashable, Sendable {
         case .socketPathTooLong(let path):
             """
             The socket path \(path) has \(path.utf8.count) bytes, but the limit is \(SimulatedHostLimits.socketPathBytes). \
-            Choose a shorter data directory (with --data, or --dir for a demo).
+            Use --data to choose a data directory with a shorter path. For a demo, use --dir instead.
             """
         case .notPrivate(let path, let mode):
             """

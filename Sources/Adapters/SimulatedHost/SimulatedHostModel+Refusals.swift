@@ -58,7 +58,10 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
             "The machine's domain (ID \(number)) is not in the state `crashed` or `shutdown`."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number):
-            "The agent stopped before the memory was saved. The guest (domain \(number)) is running again."
+            """
+            The suspend was interrupted, because the agent shut down before the guest's memory was saved. The guest (domain \(number)) is \
+            running again.
+            """
         case .noSuchImage(let path):
             "The memory image \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."
         case .anotherDomainCame: "The source server sent a different virtual machine than the target server expected."

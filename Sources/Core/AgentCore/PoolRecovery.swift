@@ -33,7 +33,10 @@ package struct PoolRecovery: Sendable {
         var base = PoolState()
         if let snapshot = stored.snapshot {
             do throws(PoolStateDecodingError) { base = try decoder.decode(snapshot.data) } catch {
-                throw .unreadable(error.ofStoredSnapshot(advice: "Run `ovm pool recover` on a different server.").message)
+                throw .unreadable(
+                    error.ofStoredSnapshot(
+                        advice: "The pool cannot be recovered from this server. Run `ovm pool recover` on a different server."
+                    ).message)
             }
         }
         let state = base.preview(of: stored.entries)

@@ -85,7 +85,7 @@ struct RequestTable: Sendable {
         return .unknown(
             cause:
                 """
-                the pool confused it with a request from a second agent that has the same server name. If you have cloned a server, switch \
+                two agents use the same server name, so the pool has mixed up their requests. If you have cloned a server, switch \
                 the copy off
                 """
         )

@@ -29,7 +29,7 @@ extension VirtualMachine {
     package func serverHeard(_ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let order = placement?.order, order.task != nil || order.isWaiting else { return step }
-        let cause = "Server \(step.server.name) is reachable again, so the \(order.action.noun) of the virtual machine continues."
+        let cause = "Server \(step.server.name) is reachable again, so the task continues."
         step.proceed(cause: cause)
         guard order.isWaiting else { return step }
         step.machine.placement?.order?.isWaiting = false
@@ -56,8 +56,8 @@ extension VirtualMachine {
             placement.image == nil
             ? ""
             : """
-             The machine was resuming, and the guest may already have run. So its saved memory can no longer be used. The next start will \
-            boot the guest from its disks.
+             The machine was resuming, and may have written to its disks. So its saved memory is no longer safe to use. The next start \
+             will oot the guest from its disks.
             """
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step

@@ -52,7 +52,9 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        step.forget(image, failure.map { "Server \(name) reported: \"\($0)\"" } ?? "Server \(name) has deleted the memory image.")
+        step.forget(
+            image,
+            failure.map { "Deleting the memory image failed on server \(name). \($0)" } ?? "Server \(name) has deleted the memory image.")
         return step
     }
 

@@ -185,7 +185,7 @@ extension PlacementRefusal {
         guard !StoragePath.isBelow(path, "/dev") else {
             return
                 """
-                If the disk is on a SAN, use the path that `ovm server show SERVER` lists for it.
+                If the disk is on a SAN, use the disk's path from `ovm server show SERVER`.
                 """
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path

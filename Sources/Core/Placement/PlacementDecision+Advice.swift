@@ -87,14 +87,15 @@ extension PlacementRefusal {
         case .notEnoughProcessors: return makeRoom + orResize("fewer CPUs", "--vcpus COUNT")
         case .notEnoughNetwork: return makeRoom + orEdit("lower the `rate` of the network interfaces")
         case .notEnoughDisk: return "Add local storage to server \(server), or use smaller disks."
-        case .brokenRule(let conflict): return conflict.cure ?? "Ask someone with the role `manager` to change that rule."
+        case .brokenRule(let conflict):
+            return conflict.cure ?? "Ask someone with the role `manager` to find the rule (`ovm rule ls`) and change it."
         case .stopped: return "Start the agent on server \(server): `systemctl start ovm-agent`."
         case .joining: return "Try again when server \(server) has joined. `ovm server ls` shows its status."
         case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
             return """
-                Check that the disk's storage is mounted. If that does not help, import the disk's file with `ovm disk import`, and attach \
+                If the storage is not mounted, mount it. If it is mounted, import the disk's file with `ovm disk import`, and attach \
                 the new disk in place of the old one.
                 """
         case .domainTypeNotSupported(let type):

@@ -168,7 +168,7 @@ package enum PlacementRefusal: Hashable, Sendable {
     private static let namedFeatures = 8
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
-        if let vendor = gap.vendor { return "has \(vendor) CPUs, but the CPUs of server \(server) are from another vendor" }
+        if let vendor = gap.vendor { return "has CPUs from a different vendor (\(vendor)) than server \(server)" }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
         return "lacks CPU features that the machine may need (\(names))"
@@ -179,8 +179,8 @@ package enum PlacementRefusal: Hashable, Sendable {
         switch self {
         case .seenOutside(let sighting):
             """
-            must not start the virtual machine while an instance runs outside the pool's control (domain \(sighting.domain) on server \
-            \(sighting.name))
+            cannot start the virtual machine, because it is already running outside the pool's control (domain \(sighting.domain) on \
+            server \(sighting.name))
             """
         case .notPreferred: "is not a preferred server of this virtual machine"
         case .leftOut: "is ignored, as you requested"
@@ -203,7 +203,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
-        case .storageNotSeen(let path): "cannot use \(path), because that path is outside the server's storage folders"
+        case .storageNotSeen(let path): "has no mounted storage folder that contains \(path)"
         case .storageNotMounted(let root): "has not mounted the shared storage \(root)"
         case .bridgeMissing(let bridge): "has no bridge \(bridge)"
         case .brokenRule(let conflict): conflict.refusal

@@ -104,5 +104,5 @@ package struct RuleConflict: Hashable, Sendable {
     /// The names of the machines. Nil if the reader may not see them.
     private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more machine\(count > 2 ? "s" : "")" : "\($0)" } }
     /// The machines, with the server if there is only one machine. Several machines may be on several servers.
-    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " (which is on server \($0))" } ?? "" : "") } }
+    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " on server \($0)" } ?? "" : "") } }
 }

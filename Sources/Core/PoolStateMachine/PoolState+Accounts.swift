@@ -34,7 +34,7 @@ extension PoolState {
         guard accounts.count < PoolLimits.accounts else {
             throw Refused(
                 .tooManyAccounts,
-                "The pool has reached its limit of \(PoolLimits.accounts) accounts. Revoke one first: `ovm account revoke NAME`.")
+                "The pool has reached its limit of \(PoolLimits.accounts) accounts. Delete an account first: `ovm account revoke NAME`.")
         }
     }
 
@@ -108,7 +108,7 @@ extension PoolState {
             machine.owner = nil
             store(machine)
         }
-        note(entry, .account, account.name, .accountRevoked, "Account \(account.name) was revoked and no longer exists.")
+        note(entry, .account, account.name, .accountRevoked, "Account \(account.name) was deleted.")
         return .none
     }
 

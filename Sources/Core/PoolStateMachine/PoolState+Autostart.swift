@@ -95,7 +95,8 @@ extension PoolState {
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return (
-            "\(cause) The \(needs.virtualCPUs) virtual CPUs do not fit either.", "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
+            "\(cause) It also needs \(needs.virtualCPUs) virtual CPUs, but at most \(room.virtualCPUs) are available.",
+            "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
         )
     }
 
@@ -104,7 +105,7 @@ extension PoolState {
         guard definition.startsWhenReady, let excess = excess(of: definition.requirements, preferring: preferred) else { return }
         throw Refused(
             .noServerFits,
-            "\(excess.cause) Either use `\(excess.option)`, or omit `--start` to create \(definition.name) without starting it.")
+            "\(excess.cause) Use `\(excess.option)`, or omit `--start` to create \(definition.name) without starting it.")
     }
 
     /// The reason why a disk keeps the machine from its start, wherever it is. Nil if all of its volumes are complete.

@@ -54,7 +54,8 @@ extension PoolState {
         } else {
             cure =
                 """
-                Ask an administrator to attach the disk, or to let all users use the disk's folder: `ovm pool set --release FOLDER`.
+                Ask an administrator to attach it. An administrator can also open the folder to all users with `ovm pool set --release \
+                FOLDER`.
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")

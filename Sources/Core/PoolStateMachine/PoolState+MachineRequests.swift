@@ -145,7 +145,7 @@ extension PoolState {
             return ("\(score.smallest / 10_000) %", verdict.name)
         }
         let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
-        let comparison = others.isEmpty ? "" : ", compared with \(Self.enumeration(others))"
+        let comparison = others.isEmpty ? "" : ". A start elsewhere would leave \(Self.enumeration(others))"
         let flaws = shown.verdicts.first.map { best in
             best.brokenRules.map { ". The start on \(best.name) breaks \($0.breach(on: best.name))" }
         }

@@ -129,7 +129,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The list of paths that all users may use is full (\(PoolLimits.releasedPaths) paths). Remove a path first: `ovm \
+                \(PoolLimits.releasedPaths) paths are already released for all users, which is the limit. Remove one first: `ovm \
                 pool set --unrelease PATH`.
                 """)
         }

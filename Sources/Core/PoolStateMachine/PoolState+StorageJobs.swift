@@ -108,7 +108,7 @@ extension PoolState {
         let workers = activeServers.filter { $0.roles.contains(.utility) }
         if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
             return """
-                The task waits, because all servers with the role `utility` are in maintenance. \
+                The task needs a server with the role `utility`, but all such servers are in maintenance. \
                 A manager can end the maintenance: `ovm server maintenance off \(first)`.
                 """
         }
@@ -121,7 +121,7 @@ extension PoolState {
                 that have access.
                 """
         }
-        return "The task waits, because no server with the role `utility` is available. `ovm server ls` shows each server's status."
+        return "The task needs a server with the role `utility`, but none is available. `ovm server ls` shows each server's status."
     }
 
     // MARK: Servers that come and go

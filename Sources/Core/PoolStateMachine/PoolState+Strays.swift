@@ -128,11 +128,11 @@ extension PoolState {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
         let end = """
-            An instance of virtual machine \(machine.name) was running outside the pool's control (domain \(stray.domain) on server \
-            \(server.name)). That instance has stopped.
+            A copy of virtual machine \(machine.name) was running outside the pool's control (domain \(stray.domain) on server \
+            \(server.name)). That copy has stopped.
             """
         let result =
-            machine.placement.map { "Only the pool's own instance on server \(directory[$0.server].name) remains." }
+            machine.placement.map { "Only the pool's own copy on server \(directory[$0.server].name) remains." }
             ?? "The pool can start the machine again."
         note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }

@@ -14,7 +14,8 @@ extension PoolState {
         guard !definitions.isEmpty else { return [] }
         guard definitions.count <= PoolLimits.volumesPerCommand else {
             throw Refused(
-                .invalidValue, "One request can create at most \(PoolLimits.volumesPerCommand) disks and ISO files. Use fewer disks.")
+                .invalidValue,
+                "One request can create at most \(PoolLimits.volumesPerCommand) disks and ISO files. Request fewer at a time.")
         }
         guard volumes.count + definitions.count <= PoolLimits.volumes else {
             throw Refused(
@@ -86,7 +87,7 @@ extension PoolState {
             throw Refused(
                 .volumeNameTaken,
                 """
-                With this name, the file would be \(PoolLimits.bounded(path)). Another disk or ISO file already has that path. Choose a \
+                The name cannot be used, because another disk or ISO file is already stored as \(PoolLimits.bounded(path)). Choose a \
                 different name.
                 """
             )
@@ -95,7 +96,7 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            With this name, the file would get the path \(PoolLimits.bounded(path)), but a virtual machine already uses that path. Choose \
+            The name cannot be used, because a virtual machine already uses the path \(PoolLimits.bounded(path)). Choose \
             another name.
             """)
     }

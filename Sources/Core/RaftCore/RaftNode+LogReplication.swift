@@ -331,7 +331,8 @@ extension RaftNode {
     /// follower has ended.
     mutating func reportLostEntries(to position: Int) {
         let peer = leading.peers[position]
-        let loss = "has lost pool data. Its copy of the pool's log used to reach entry \(peer.matchIndex), but now ends earlier."
+        let loss =
+            "has lost pool data. The server had stored the pool's log up to entry \(peer.matchIndex), but the last entries are now missing."
         effects.append(.peerNotice(peer.server, loss))
         emit(.entriesLost(matchIndex: peer.matchIndex), to: peer.server)
     }

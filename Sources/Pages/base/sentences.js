@@ -29,7 +29,7 @@ export function withoutCommands(text) {
   if (!HAS_COMMAND.test(text)) return text;
   return (
     text
-      .replace(/Either use `--(memory|vcpus) \w+( --vcpus \w+)?`, or omit `--start` to create \S+ without starting it/, (_, option, both) =>
+      .replace(/Use `--(memory|vcpus) \w+( --vcpus \w+)?`, or omit `--start` to create \S+ without starting it/, (_, option, both) =>
         option === "memory" ? `Choose less memory${both ? " and fewer virtual CPUs" : ""}` : "Choose fewer virtual CPUs",
       )
       .replace(/,? (?:for example )?with `--(?:soft|group \S+)`/g, "")

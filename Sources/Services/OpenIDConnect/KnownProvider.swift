@@ -28,7 +28,7 @@ struct KnownProvider: Sendable {
             throw .unsuitable(
                 cause: document.issuer == issuer.description
                     ? "The identity provider has published an address that is not a valid HTTPS address."
-                    : "The identity provider's issuer differs from `issuer` in the server's sso.json.")
+                    : "The identity provider reports an issuer URL that does not match the setting `issuer` in the server's sso.json.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable
         return KnownProvider(settings: settings, addresses: addresses, keys: keys, readAt: now, client: client)

@@ -28,7 +28,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, let name):
-            "server \(name) reports that `ovm pool recover` has locked this agent out of the pool"
+            "server \(name) reports that an earlier `ovm pool recover` has excluded this server from the pool"
         case .anotherGeneration(false, let name):
             """
             it came from server \(name), which an earlier `ovm pool recover` has excluded from the pool. The log on \(name) explains \

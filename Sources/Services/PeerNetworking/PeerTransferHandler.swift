@@ -146,7 +146,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         case .transferEnd(nil) where isSender ? finisher != nil : end == nil: conclude(.success(()))
         case .transferEnd(nil): fail("\(other) ended the transfer before everything was sent.")
         case .transferEnd(let failure?):
-            conclude(.failure(TransferFailure("\(other) aborted the transfer. \(failure.cause)")))
+            conclude(.failure(TransferFailure("\(other) gave this reason: \"\(failure.cause)\"")))
             shut(nil)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .consoleEnd, .transferCall, .transferAccepted,
             .transferBytes:
@@ -210,7 +210,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         spoil(failure ?? over)
         // The other end names this server before the cause.
-        shut(failure == stopping ? TransferFailure("That server's agent is stopping.") : failure)
+        shut(failure == stopping ? TransferFailure("The agent is stopping.") : failure)
     }
 
     /// Closes the channel. Bytes that have arrived completely can still be read.
@@ -286,7 +286,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         if isWaiting, NIODeadline.now() - lastMove >= .nanoseconds(limits.transferStandstill.wholeNanoseconds) {
             let time = limits.transferStandstill.components.seconds
             return fail(
-                isSender ? "\(other) has accepted no migration data for \(time) s." : "\(other) has sent no migration data for \(time) s.")
+                isSender ? "\(other) did not read any migration data for \(time) s." : "\(other) has sent no migration data for \(time) s.")
         }
         if isSender, question == nil, finisher == nil, writers.isEmpty, !hasWritten {
             writeBytes([], context)

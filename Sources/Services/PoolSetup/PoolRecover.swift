@@ -67,7 +67,7 @@ package struct PoolRecover: Sendable {
             throw .invalid(
                 cause: "Server \(server.name) still answers at \(address). A recovery now could leave the pool with two masters.",
                 cure: """
-                    Recover only if the pool does not work. In that case, stop the agent on \(server.name) \
+                    If the pool still accepts changes, you do not need a recovery. If it does not, stop the agent on \(server.name) \
                     (`systemctl disable --now ovm-agent`), then repeat this command.
                     """)
         }
@@ -119,9 +119,10 @@ extension PoolRecover {
         return """
             Recover the pool only if at least half of the voting servers are permanently lost.
 
-            If several servers are left, first find the one with the newest data.
-              Run `ovm pool recover` on each, note the term and the index that it prints, and press Enter to cancel.
-              Recover only on the server with the highest term. If the terms are equal, choose the highest index.
+            If several servers are left, recover only on the one with the newest data.
+              To find it, open this prompt on each server, and note the two numbers shown, term and index.
+              Press Enter to leave the prompt without a change.
+              Choose the server with the highest term. If the terms are equal, choose the highest index.
               This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
 
             If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.

@@ -43,7 +43,7 @@ struct ImageHeader: Hashable, Sendable {
         try ForeignFormat.refuse(image, start: start)
         guard image.length > 0, image.length % sectorBytes == 0 else {
             throw image.refusal(
-                "cannot be a raw disk image, because its size is not a multiple of 512 bytes",
+                "is not a valid disk image. The format is unknown, and the size is not a multiple of 512 bytes",
                 "Upload an OVA file, or a disk image in the format raw, qcow2, VMDK, VHD or VHDX.")
         }
         return .raw

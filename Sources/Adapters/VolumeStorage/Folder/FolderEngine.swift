@@ -31,8 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. To add a new repository, delete the file and try again. To \
-                repair an existing repository, write {"identity": "UUID"} into the file, with the UUID from `ovm storage show REPOSITORY`.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` lists this folder, write {"identity": \
+                "UUID"} into the file, with the UUID from `ovm storage show REPOSITORY`. If the folder is not listed, delete the file and \
+                try again.
                 """)
         }
         return identity

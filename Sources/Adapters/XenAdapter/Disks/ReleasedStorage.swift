@@ -26,7 +26,7 @@ package struct ReleasedStorage: Sendable {
             guard Self.isFile(target) else {
                 throw XenRefusal(
                     cause: "The disk \(path) is not a regular file. Only regular files can be attached from this folder.",
-                    cure: "If it is a block device, ask an administrator to attach it by its path in /dev.")
+                    cure: "If the disk is a block device, ask an administrator to attach it by its path in /dev.")
             }
         }
     }

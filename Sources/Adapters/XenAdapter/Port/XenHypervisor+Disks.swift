@@ -76,7 +76,7 @@ extension XenHypervisor {
             log.warning(
                 """
                 Domain \(domain) has ended, but its last disk writes have not reached the storage yet. The virtual machine \
-                cannot start until they do. Check the storage. If the storage does not recover, restart this server.
+                cannot start until these writes are saved. Check the storage. If the storage does not recover, restart this server.
                 """)
             return
         }

@@ -28,7 +28,7 @@ extension XenHypervisor {
             try unsuspend(domain, what, context)
             throw XenFailure(
                 what,
-                reason: "The agent exited before it had saved the memory. The virtual machine is running again. Repeat the suspend.")
+                reason: "The agent exited before it had saved the memory. The guest continues to run. Repeat the suspend.")
         }
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)
@@ -67,8 +67,8 @@ extension XenHypervisor {
             do throws(XenFailure) { return try remove(path, what) } catch {
                 log.warning(
                     """
-                    The guest's memory was restored, but the guest stays paused until the image file is deleted. \(error.reason) \
-                    The agent will retry the deletion.
+                    The guest's memory was restored, but the guest stays paused until the file with its saved memory is deleted. \
+                    \(error.reason) The agent will retry the deletion.
                     """
                 )
                 sleep(10)

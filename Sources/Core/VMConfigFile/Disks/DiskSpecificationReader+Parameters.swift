@@ -25,7 +25,7 @@ extension DiskSpecificationReader {
                 cause: "The disk format \(DisplayText.quoted(value)) is unknown.",
                 cure:
                     """
-                    The formats are raw, qcow, qcow2, vhd and qed. If you did not mean a format, check the order: TARGET,FORMAT,VDEV,ACCESS.
+                    Use raw, qcow, qcow2, vhd or qed. Also check the order of the disk's fields: TARGET,FORMAT,VDEV,ACCESS.
                     """
             )
         }

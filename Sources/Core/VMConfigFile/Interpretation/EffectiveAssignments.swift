@@ -60,8 +60,8 @@ struct EffectiveAssignments {
                 let cause =
                     elements.isEmpty
                     ? "This line makes the value of `\(part.key)` longer than \(ConfigurationLimits.stringBytes) bytes."
-                    : "This line makes the value of `\(part.key)` longer than \(ConfigurationLimits.listElements) elements."
-                throw DomainConfigurationError(file: file, at: part.position, cause: cause, cure: "Shorten the value.")
+                    : "With this line, the list `\(part.key)` has more than \(ConfigurationLimits.listElements) entries."
+                throw DomainConfigurationError(file: file, at: part.position, cause: cause, cure: "Shorten it.")
             }
         }
         if case .list = first.content { return ConfigurationValue(.list(elements), at: first.position) }

@@ -54,7 +54,7 @@ extension DomainConfiguration {
                 line: position.line, column: position.column,
                 message: """
                     The disk \(disk.virtualDevice) has the access mode \(disk.access.rawValue) (shared), which xl does not support. The \
-                    converted file uses \(plain.rawValue), which does not mark the disk as shared.
+                    converted file uses \(plain.rawValue), so the disk is no longer marked as shared.
                     """)
         }
     }

@@ -31,7 +31,9 @@ extension ConfigurationParser {
         scanner.skipBlanks(acrossLines: false)
         if scanner.isAt("(") { return refuse(code: "the call \(shown)(...)", at: position) }
         if scanner.isAt("[") { return refuse(code: "the expression \(shown)[...]", at: position) }
-        if name.contains(".") { return refuse(code: "the expression \(shown)", at: position) }
+        if name.contains(".") {
+            return refusal(at: position, cause: "The value \(shown) is not in quotes.", cure: "If it is text, put quotes around it.")
+        }
         if name == "lambda" || name == "not" {
             return refuse(code: "the Python keyword `\(shown)`", at: position)
         }

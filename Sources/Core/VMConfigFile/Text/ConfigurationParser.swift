@@ -129,7 +129,7 @@ struct ConfigurationParser {
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
                 cure:
                     """
-                    Write it without a unit or leading zeros. Memory is in MiB, such as 4096. Only a setting that takes text needs quotes.
+                    Write it without a unit or leading zeros. Memory is in MiB, such as 4096.
                     """
             )
         }

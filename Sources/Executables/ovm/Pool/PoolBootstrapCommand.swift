@@ -31,7 +31,8 @@ struct ServerOptions: ParsableArguments {
         name: .customLong("storage-root"),
         help: ArgumentHelp(
             "Allow a vm.cfg to use disk files or devices in this folder. Repeatable (default: /OVS, /dev and /srv).",
-            discussion: "Such a folder is called a storage root. A vm.cfg with the disk /data/web01.img needs `--storage-root /data`.",
+            discussion:
+                "Such a folder is called a storage root. For example, to allow the disk /data/web01.img, add `--storage-root /data`.",
             valueName: "folder"),
         completion: .directory)
     var storageRoots: [String] = []

@@ -56,7 +56,14 @@ struct SimulateCommand: AsyncParsableCommand {
             String(
                 format: "%d seeds, %d events, %.0f s simulated, %.1f s of processor time: %@", totals.seeds, totals.events, simulated,
                 processor, totals.isClean ? "no violation" : "violation at seed \(totals.failingSeed ?? 0)"))
-        if let seed = totals.failingSeed { print("Repeat this run: ovm simulate --seed \(seed) --servers \(servers) --seconds \(seconds)") }
+        if let seed = totals.failingSeed {
+            print(
+                """
+                Seed \(seed) broke a guarantee of the pool. Repeat this run: ovm simulate --seed \(seed) --servers \(servers) --seconds \
+                \(seconds)
+                """
+            )
+        }
         if !totals.isClean { throw ExitCode(1) }
     }
 

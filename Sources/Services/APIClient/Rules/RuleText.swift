@@ -33,9 +33,10 @@ package enum RuleText {
             rule.broken.isEmpty
             ? ""
             : """
-             Some virtual machines already break it (\(rule.broken.map(text(of:)).joined(separator: "; "))). The pool does not move them.
+             Some virtual machines already violate the rule (\(rule.broken.map(text(of:)).joined(separator: "; "))). The pool does not \
+             move them.
             """
-        return "Rule \"\(rule.name)\" is \(verb)." + broken
+        return "Rule \"\(rule.name)\" was \(verb)." + broken
     }
 
     private static func over(_ rule: RuleDocument) -> String {

@@ -36,12 +36,15 @@ package enum DeclarationText {
         if server.status == "blocked" {
             if lastSign == nil { lines = [] }
             lines.append(
-                "Server \(name) is probably still running, because its agent has tried to reconnect. See `ovm server show \(name)`.")
+                """
+                The agent of server \(name) has tried to reconnect, so the server is probably still running. See `ovm server show \(name)`.
+                """
+            )
         }
         if server.machineCount == 0 {
             lines.append("The pool has no virtual machines on server \(name).")
         } else {
-            lines.append("If you declare the server dead, the pool releases its virtual machines: \(machines(of: server)).")
+            lines.append("If you declare the server dead, the pool treats these virtual machines as powered off: \(machines(of: server)).")
             lines.append("Those that were running restart on other servers, unless their `autostart` setting is off.")
             lines.append("If server \(name) is still on, a virtual machine could run on two servers at once and corrupt its disks.")
         }

@@ -19,8 +19,8 @@ enum ProcessorText {
 
     /// The reason why live migration to another server is not possible.
     static func line(of gap: ProcessorGapDocument) -> String {
-        let maker = gap.vendor.map { ["its CPUs are from another vendor (\($0))"] } ?? []
-        let lack = gap.features.isEmpty ? [] : ["its CPUs lack \(gap.features.joined(separator: ", "))"]
+        let maker = gap.vendor.map { ["the CPUs of \(gap.server) are from another vendor (\($0))"] } ?? []
+        let lack = gap.features.isEmpty ? [] : ["the CPUs of \(gap.server) lack \(gap.features.joined(separator: ", "))"]
         return "to \(gap.server): " + (maker + lack).joined(separator: "; ")
     }
 

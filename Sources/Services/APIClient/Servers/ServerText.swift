@@ -61,8 +61,8 @@ package enum ServerText {
     package static func warning(ofServersLeft count: Int) -> String? {
         guard count < 3 else { return nil }
         return """
-            The pool now has only \(count == 1 ? "1 server" : "\(count) servers"). With fewer than 3 servers, the pool will accept no \
-            changes if a server goes down. To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
+            The pool now has only \(count == 1 ? "1 server" : "\(count) servers"). If a server goes down, the pool will accept no changes. \
+            To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
             """
     }
 

@@ -28,8 +28,8 @@ extension PoolClient {
 
     /// The message after a virtual machine was deleted with its disks, which names the disks that stay.
     package static func sentence(ofDeleted name: String, kept disks: [String]) -> String {
-        guard !disks.isEmpty else { return "\(name) is deleted with its disks." }
-        return "\(name) is deleted. "
+        guard !disks.isEmpty else { return "\(name) was deleted with its disks." }
+        return "\(name) was deleted. "
             + disks.joined(separator: " ")
     }
 }

@@ -24,7 +24,12 @@ extension PoolClient {
             return try await ask()
         } catch {
             guard error.meansNothingDone else { throw error }
-            throw .outcomeUnknown(cause: "Task \(task) was started, but then no Server Pool Master could be reached.")
+            throw .outcomeUnknown(
+                cause:
+                    """
+                    Task \(task) was started, but then no Server Pool Master could be reached. `ovm task show \(task)` will show its result.
+                    """
+            )
         }
     }
 

@@ -44,7 +44,7 @@ package enum TaskText {
         let numbers = ids.map(String.init)
         guard let first = numbers.first, numbers.count == 1 else {
             return """
-                The tasks continue. To wait for them, run `ovm task watch \(numbers.joined(separator: " "))`. \
+                ovm has stopped waiting, but the tasks continue. To wait for them, run `ovm task watch \(numbers.joined(separator: " "))`. \
                 To cancel one, run `ovm task cancel NUMBER`.
                 """
         }

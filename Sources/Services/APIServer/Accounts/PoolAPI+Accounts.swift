@@ -114,7 +114,7 @@ extension PoolAPI {
             // The error does not repeat the text, because a client may have sent the token itself.
             throw APIRefusal(
                 .badRequest, cause: "`tokenDigest` is not a SHA-256 digest.",
-                cure: "Send the SHA-256 of the token's text as 64 hexadecimal digits.")
+                cure: "Compute the SHA-256 digest of the token, and send that digest as 64 hexadecimal digits.")
         }
         return digest
     }

@@ -80,7 +80,9 @@ struct EventFeed: Sendable {
     @concurrent private func write(_ list: EventListDocument, to sink: inout any TextSink) async throws {
         guard !list.events.isEmpty else { return }
         var text =
-            list.tagsMissingThrough.map { ": changes to tags up to event \($0) are no longer stored, so this stream omits them\n\n" } ?? ""
+            list.tagsMissingThrough.map {
+                ": this stream omits tag changes from event \($0) or earlier, because they are no longer stored\n\n"
+            } ?? ""
         for (position, event) in list.events.enumerated() {
             // Only the last event of an index has the index as its ID. A client that resumes from it has received all events of the index.
             let isLastOfIndex = position + 1 == list.events.count || list.events[position + 1].index != event.index

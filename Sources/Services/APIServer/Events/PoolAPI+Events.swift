@@ -26,7 +26,7 @@ extension PoolAPI {
         guard filter.to == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameter `to`.",
-                cure: "Omit `to`, or request a list instead of a stream: send the header `Accept: application/json`.")
+                cure: "For a stream, omit `to`. For a list, keep `to` and send the header `Accept: application/json`.")
         }
         let consistency = try Self.consistency(of: request)
         // The first events are read before the stream begins, so that missing events get 410 and do not end the stream.
@@ -58,7 +58,7 @@ extension PoolAPI {
     static func since(_ request: APIRequest) throws(APIRefusal) -> LogIndex? {
         guard let text = request.headers["last-event-id"] ?? request.query["since"] else { return nil }
         guard let number = UInt64(text), number <= Int64.max else {
-            throw .badValue("event index", text, expected: "a whole number as `since` or `Last-Event-ID`")
+            throw .badValue("event index", text, expected: "a whole number in the parameter `since` or the header `Last-Event-ID`")
         }
         return LogIndex(number)
     }

@@ -65,7 +65,7 @@ package struct APIReply: Sendable {
             return reply(try APIJSON.bytes(of: document))
         } catch {
             // Our own documents can always be encoded. If there is an error, the client still gets a valid answer.
-            let text = #"{"status":500,"title":"The server failed","type":"urn:ovm:problem:internal-error"}"#
+            let text = #"{"status":500,"title":"The server could not handle the request","type":"urn:ovm:problem:internal-error"}"#
             return APIReply(
                 status: 500, headers: [Header("Content-Type", ProblemDocument.mediaType)], content: .bytes(Array(text.utf8)))
         }

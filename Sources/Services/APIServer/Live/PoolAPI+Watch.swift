@@ -46,8 +46,8 @@ extension PoolAPI {
             .gone, cause: "This server cannot list all changes since index \(index).",
             cure:
                 """
-                Read the current state again, for example with GET /v1/vms. Then watch again, with `since` set to the index in the \
-                response. If you read the state with several requests, set `since` to the lowest index in their responses.
+                Read the current state again, for example with GET /v1/vms. Each response contains an index. Start a new watch with \
+                `since` set to the lowest of these indexes.
                 """
         )
     }

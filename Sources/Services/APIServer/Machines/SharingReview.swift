@@ -25,8 +25,8 @@ extension PoolView {
         guard let other = sharer(of: disk, with: machine) else { return [] }
         return [
             """
-            \(other.words) already uses the disk \(disk.path), so the two machines cannot run at the same time. Choose another disk. \
-            To share a disk that has a cluster file system, set its access mode to `w!` in both vm.cfg files.
+            \(other.words) already uses the disk \(disk.path). Two machines with the same disk cannot run at the same time. Choose another \
+            disk. To share a disk that has a cluster file system, set its access mode to `w!` in both vm.cfg files.
             """
         ]
     }

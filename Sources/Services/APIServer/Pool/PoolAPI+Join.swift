@@ -67,11 +67,11 @@ extension PoolAPI {
                 .badRequest,
                 cause: "The joining server's host name \(APIRefusal.shown(name)) is neither an IP address nor a valid DNS name "
                     + "(letters, digits, hyphens and dots).",
-                cure: "Clients need a valid address for that server. Set one with `ovm pool join --query HOST:PORT`.")
+                cure: "Repeat `ovm pool join` with `--query HOST:PORT`, which sets the address that clients connect to.")
         }
         return APIRefusal(
-            .badRequest, cause: "The pool member that you contacted reported: \"\(error.message)\"",
-            cure: "Fix that on the pool member, then run `ovm pool join` here again.")
+            .badRequest, cause: "The join failed on the pool's server, which reported: \"\(error.message)\"",
+            cure: "Fix the problem on that server, then run `ovm pool join` here again.")
     }
 
     /// Checks a join by applying it to a copy of the state, which is then discarded.

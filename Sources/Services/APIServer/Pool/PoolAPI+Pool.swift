@@ -35,7 +35,8 @@ extension PoolAPI {
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
-                Int(seconds), "replacement delay for voting servers", PoolLimits.voterReplacementSeconds, unit: "s")
+                Int(seconds), "time after which the pool replaces an unreachable voting server", PoolLimits.voterReplacementSeconds,
+                unit: "s")
         }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,

@@ -110,7 +110,7 @@ extension PoolAPI {
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
         uploadNotReady(
-            "The upload (task \(task)) is not ready for the file. \(cause)", cure: "Send the file again when a server is available.")
+            "The pool cannot receive the file for task \(task) yet. \(cause)", cure: "Send the file again when a server is available.")
     }
 
     private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {
@@ -158,7 +158,11 @@ extension PoolView {
         guard task.state.hasEnded else {
             throw APIRefusal(
                 .notFound, cause: "Task \(task.id) is not an upload.",
-                cure: "Send the file to the URL in the field `uploadTo` of your disk or ISO file (GET /v1/volumes/{name}).")
+                cure:
+                    """
+                    Look up the disk or ISO file with GET /v1/volumes/{name}. The field `uploadTo` in the answer has the URL for the upload.
+                    """
+            )
         }
         throw PoolAPI.endedUpload(task.id, task.state, cause: task.cause)
     }

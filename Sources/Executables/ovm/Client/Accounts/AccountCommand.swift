@@ -126,7 +126,7 @@ struct AccountCommand: AsyncParsableCommand {
             commandName: "rotate-token", abstract: "Replace all tokens of an account with a new one.",
             discussion: """
                 The account's old tokens and login sessions stop working immediately. \
-                If the account is admin, its client certificate in /var/lib/ovm/operator stops working too.
+                For the account named `admin`, the client certificate in /var/lib/ovm/operator stops working too.
 
                 If you name someone else's account, the command prints the new token. \
                 With --pool-file, the command writes the token to a new pool file instead.
@@ -154,7 +154,7 @@ struct AccountCommand: AsyncParsableCommand {
                 guard target.poolFile == nil else {
                     throw ValidationError(
                         """
-                        --pool-file cannot be used when you replace your own token. Your token is always saved in your current pool file, \
+                        Omit --pool-file when you replace your own token. The new token is always saved in your current pool file, \
                         \(store.path).
                         """)
                 }

@@ -49,7 +49,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. Changes to tags up to event \(index) are missing, because the pool no longer stores them.\n
+                        This list is incomplete. The pool no longer stores tag changes from event \(index) or earlier.\n
                         """
                     )
                 }

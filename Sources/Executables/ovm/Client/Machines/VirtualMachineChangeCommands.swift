@@ -53,7 +53,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var vcpus: Int?
     @Option(
         help: ArgumentHelp(
-            "The servers that may run the virtual machine. This is a strict limit, with no fallback to other servers.",
+            "The servers that may run the virtual machine. Despite the option's name, the pool never uses another server to other servers.",
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?

@@ -42,7 +42,10 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var start = false
     @Option(
         help: ArgumentHelp(
-            "The servers that may run the virtual machine (default: all). This is a strict limit, with no fallback to other servers.",
+            """
+            The servers that may run the virtual machine (default: all). Despite the option's name, the pool never uses another server to \
+            other servers.
+            """,
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?
@@ -230,7 +233,11 @@ struct NewMachine {
                     guard let obstacle = machine.obstacle, machine.status != "Error" else { return machine }
                     if obstacle != shown, ContinuousClock.now - begin > Self.patience {
                         if shown == nil {
-                            Console.note("\(name) is created. The pool will start it when possible, even if you press Ctrl-C.\n")
+                            Console.note(
+                                """
+                                \(name) was created. Waiting for it to start. If you press Ctrl-C, the pool still starts it when possible.\n
+                                """
+                            )
                         }
                         Console.note(TextTable.printable("\(name): \(obstacle)") + "\n")
                         shown = obstacle

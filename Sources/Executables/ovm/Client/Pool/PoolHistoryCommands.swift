@@ -71,8 +71,8 @@ struct PoolDiffCommand: AsyncParsableCommand {
         discussion: """
             Each change to the pool has a sequence number, its index. `ovm event ls` shows the indexes.
 
-            The range `4711..4800` lists the changes after index 4711, up to index 4800. If you omit the end of the range, the list goes \
-            up to the present. Each change is shown with its author, time and reason.
+            The range `4711..4800` lists the changes after index 4711, up to index 4800. A single index lists all changes after that \
+            index. Each change is shown with its author, time and reason.
 
               ovm pool diff 4711
               ovm pool diff 4711..4800

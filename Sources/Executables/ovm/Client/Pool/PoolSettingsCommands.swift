@@ -38,9 +38,9 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
-            By default, only administrators can attach disks from outside the pool's repositories. After `--release /OVS/users`, accounts \
-            with the role `user` or `manager` can also attach the files in that folder. \
-            These accounts can then read and overwrite every file in the folder, so store nothing private there.
+            By default, only administrators can attach disks from outside the pool's repositories. The option --release opens a folder to \
+            other accounts. For example, `--release /OVS/users` lets accounts with the role `user` or `manager` attach the files in that \
+            folder. These accounts can then read and overwrite every file in the folder, so store nothing private there.
 
             --unrelease undoes a --release. Disks that are already attached stay attached.
 
