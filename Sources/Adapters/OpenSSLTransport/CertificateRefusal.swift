@@ -46,9 +46,9 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .notVerified(_, _, let reason):
             "The remote server's certificate could not be verified (\(reason)). Check that this is a server of your pool."
         case .noIdentity:
-            "The other side did not present an ovm certificate. It needs a certificate from this pool."
+            "The TLS certificate is not an ovm certificate. Only certificates from this pool are accepted."
         case .foreignPool(let identity):
-            "The other side presented a certificate from another pool (\(identity)). It needs a certificate from this pool."
+            "The TLS certificate belongs to another pool (\(identity)). Only certificates from this pool are accepted."
         case .wrongRole(let identity):
             "The other side presented an operator's certificate (\(identity)) instead of a server certificate."
         case .otherKey:

@@ -48,7 +48,7 @@ extension VirtualMachine {
             .machineStateForbids,
             """
             Virtual machine \(name) is not HVM, so its CD cannot be changed while the machine runs. Either stop the machine (`ovm vm stop \
-            \(name)`), or detach drive \(operation.device) and attach a new drive with the CD.
+            \(name)`), or detach drive \(operation.device). You can attach a new drive for another CD.
             """)
     }
 

@@ -55,10 +55,8 @@ extension VirtualMachine {
         let loss =
             placement.image == nil
             ? ""
-            : """
-             The machine was resuming, and may have written to its disks. So its saved memory is no longer safe to use. The next start \
-             will oot the guest from its disks.
-            """
+            : " The machine was resuming, and may have written to its disks. So its saved memory is no longer safe to use."
+                + " The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step
     }

@@ -104,7 +104,7 @@ extension VirtualMachine {
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "A suspend or migration froze the guest and then failed. \(failure)"
+                "The guest no longer runs, because a suspend or migration failed. \(failure)"
             )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }

@@ -42,8 +42,8 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) was not \(participle), because it is \(status.rawValue) and would lose its saved memory. \(advice), \
-            then try again. To discard the saved memory instead, run `ovm vm stop \(name) --force`.
+            Virtual machine \(name) was not \(participle), because it is \(status.rawValue) and would lose its saved memory. \(advice), or \
+            discard the saved memory with a forced stop (`ovm vm stop \(name) --force`).
             """)
     }
 
@@ -66,7 +66,7 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forget(
             image,
-            "Server \(servers[image.server].name) \(event) before it could delete the memory image. You can delete the image by hand.")
+            "Server \(servers[image.server].name) \(event) before it could delete the memory image.")
         return step
     }
 
@@ -104,15 +104,15 @@ extension MachineStep {
         let server = servers[image.server]
         guard server.isHeard else {
             return forget(
-                image, "Server \(server.name) is unreachable, so it cannot delete the memory image. You can delete the image by hand.")
+                image, "Server \(server.name) is unreachable, so it cannot delete the memory image.")
         }
         explain("A stop was requested for the suspended machine, so server \(server.name) is deleting its saved memory.")
     }
 
     fileprivate mutating func forget(_ image: SuspendedImage, _ rest: String) {
-        endTask(.done, cause: "The suspended virtual machine was stopped. \(rest)")
+        endTask(.done, cause: "The suspended virtual machine was stopped, and can no longer be resumed. \(rest)")
         machine.phase = .off(.stopped)
-        explain("The suspended virtual machine was stopped. \(rest)", isNoted: false)
+        explain("The suspended virtual machine was stopped, and can no longer be resumed. \(rest)", isNoted: false)
         note(
             .machineImageDiscarded,
             """

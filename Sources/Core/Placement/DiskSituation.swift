@@ -144,7 +144,7 @@ extension PlacementRefusal {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
-                return "Choose another disk for \(machine), or ask an administrator to detach the disk from the other machine."
+                return "Choose another disk for \(machine), or ask an administrator to make the disk available."
             }
             guard !holder.isSuspended else {
                 return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
@@ -185,7 +185,7 @@ extension PlacementRefusal {
         guard !StoragePath.isBelow(path, "/dev") else {
             return
                 """
-                If the disk is on a SAN, use the disk's path from `ovm server show SERVER`.
+                If the disk is on a SAN, connect each server to it, and replace \(path) with the path that `ovm server show SERVER` lists.
                 """
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path

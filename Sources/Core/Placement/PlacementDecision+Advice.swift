@@ -30,8 +30,10 @@ extension PlacementDecision {
         }
         let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
         // The other advice may discard the memory image. A suspended machine gets it only when all servers are allowed.
-        guard let cure, status != .suspended else { return "To allow all servers, clear the list of preferred servers: \(allowAll)." }
-        return "\(cure) To allow all servers instead, clear the list of preferred servers: \(allowAll)."
+        guard let cure, status != .suspended else {
+            return "Clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
+        }
+        return "\(cure) Or clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
     }
 }
 
@@ -103,9 +105,9 @@ extension PlacementRefusal {
         case .processorDiffers where isSuspended:
             return "The machine needs a server with CPUs like those on which it was suspended. Add such a server, \(discard)"
         case .processorDiffers:
-            return "A migration needs compatible CPUs. If you stop \(machine), it can start on server \(server)."
+            return "A migration needs compatible CPUs, but a stop followed by a start does not."
         case .hypervisorOlder:
-            return "A running machine cannot migrate to an older Xen. If you stop \(machine), it can start on server \(server)."
+            return "A running machine cannot migrate to an older Xen, but a stopped machine can start on one."
         case .storageNotShared:
             return "To migrate \(machine), first replace that disk with a copy in a shared repository."
                 + " `ovm storage ls` lists the repositories."

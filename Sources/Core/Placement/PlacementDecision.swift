@@ -179,8 +179,8 @@ package enum PlacementRefusal: Hashable, Sendable {
         switch self {
         case .seenOutside(let sighting):
             """
-            cannot start the virtual machine, because it is already running outside the pool's control (domain \(sighting.domain) on \
-            server \(sighting.name))
+            cannot start the virtual machine, because a copy of the machine is running outside the pool's control (domain \
+            \(sighting.domain) on server \(sighting.name))
             """
         case .notPreferred: "is not a preferred server of this virtual machine"
         case .leftOut: "is ignored, as you requested"
@@ -197,7 +197,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .runsThere: "already runs the machine"
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
         case .storageNotShared(let path, let server): "cannot use the disk \(path), which is not on storage shared with server \(server)"
-        case .diskElsewhere(let path, let server): "does not have the disk \(path), which exists only on server \(server)"
+        case .diskElsewhere(let path, let server): "cannot use \(path), because the pool treats it as a local disk of server \(server)"
         case .diskServerUnknown(let path): "cannot safely use \(path), because that path may be a different disk on each server"
         case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"
         case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"

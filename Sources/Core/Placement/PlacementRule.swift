@@ -97,7 +97,7 @@ package struct RuleConflict: Hashable, Sendable {
         guard let machines, let partners else { return rule }
         switch kind {
         case .antiAffinity: return "\(rule), because \(server) hosts \(machines)"
-        case .affinity: return "\(rule). That rule keeps the machine together with \(partners)"
+        case .affinity: return "\(rule). By that rule, the machine should run together with \(partners)"
         }
     }
 

@@ -54,7 +54,7 @@ extension PoolState {
             return "The pool will start the virtual machine in a moment."
         }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
-            return "The virtual machine waits until all machines with start order \(earlier) have started."
+            return "The pool first tries to start the machines that have start order \(earlier)."
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The pool will start the virtual machine in a moment." }
@@ -91,11 +91,14 @@ extension PoolState {
         let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
         let limit =
             room.memory < memory.count
-            ? "no suitable server has room for more than \(room.memory) MiB" : "the largest server has only \(memory)"
+            ? "no suitable server has room for more than \(room.memory) MiB" : "the largest server has only \(memory) for virtual machines"
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return (
-            "\(cause) It also needs \(needs.virtualCPUs) virtual CPUs, but at most \(room.virtualCPUs) are available.",
+            """
+            \(cause) It also needs \(needs.virtualCPUs) virtual CPUs, but the server with the most free memory has room for only \
+            \(room.virtualCPUs).
+            """,
             "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
         )
     }

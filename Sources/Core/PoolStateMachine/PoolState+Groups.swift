@@ -63,20 +63,20 @@ extension PoolState {
         if let machine = owned.first.flatMap({ machines[$0]?.name.text }) {
             throw refusal(
                 "virtual machines", machine, owned.count,
-                "Move each of them to another group first, for example: `ovm vm set \(machine) --group GROUP`.")
+                "Move each of them to another group first: `ovm vm set \(machine) --group GROUP`.")
         }
         let count = volumes.count(of: group.id)
         if count > 0, let volume = volumes.values.filter({ $0.group == group.id }).map(\.name).min() {
-            throw refusal("disks or ISO files", "\"\(volume)\"", count, "Delete each of them first, for example: `ovm disk rm \(volume)`.")
+            throw refusal("disks or ISO files", "\"\(volume)\"", count, "Delete each of them first: `ovm disk rm \(volume)`.")
         }
         if let template = templates.values.filter({ $0.group == group.id }).map(\.name).min() {
-            throw refusal("templates", "\"\(template)\"", 1, "Delete each of them first, for example: `ovm template rm \(template)`.")
+            throw refusal("templates", "\"\(template)\"", 1, "Delete each of them first: `ovm template rm \(template)`.")
         }
         let members = members(of: group.id)
         if let member = members.first?.name {
             throw refusal(
                 "members", member, members.count,
-                "Remove each member first, for example: `ovm account set \(member) --remove-group \(group.name)`.")
+                "Remove each member first: `ovm account set \(member) --remove-group \(group.name)`.")
         }
     }
 

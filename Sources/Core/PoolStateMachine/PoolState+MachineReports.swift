@@ -80,7 +80,7 @@ extension PoolState {
             .serverInUse,
             """
             Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name). \(silence)Resume \
-            \(target)\(condition). To discard the memory image of \(machine.name) instead, run `ovm vm stop \(machine.name) --force`.
+            \(target)\(condition). Or discard the memory image with a forced stop: `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

@@ -116,14 +116,19 @@ extension PoolState {
     }
 
     /// Returns the advice for a decision that has chosen no server.
-    func cure(of decision: PlacementDecision, for machine: VirtualMachine) -> String {
+    ///
+    /// - Parameter target: the requested target of a migration.
+    func cure(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String {
         // The operator has asked for an unsuitable server, but another one fits.
         if let best = decision.verdicts.first, case .score = best.finding { return "Choose another server, for example \(best.name)." }
         // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.
         if machine.status != .suspended, let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
             return "Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
         }
-        return decision.cure(for: machine.name, status: machine.status)
+        // An obstacle of the source does not hinder a migration. The source is often in maintenance, and must stay so.
+        let others = decision.verdicts.filter { $0.server != machine.placement?.server }
+        let wanted = others.filter { $0.server == target }
+        return PlacementDecision(chosen: nil, verdicts: wanted.isEmpty ? others : wanted).cure(for: machine.name, status: machine.status)
     }
 
     /// One sentence for each of the first servers, with a space after it. The API finds these sentences by their first word, `Server`.
@@ -144,8 +149,8 @@ extension PoolState {
             guard case .score(let score) = verdict.finding else { return nil }
             return ("\(score.smallest / 10_000) %", verdict.name)
         }
-        let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
-        let comparison = others.isEmpty ? "" : ". A start elsewhere would leave \(Self.enumeration(others))"
+        let others = scores.dropFirst().map { "\($0.share) would stay free on \($0.server)" }
+        let comparison = others.isEmpty ? "" : ". For comparison, \(Self.enumeration(others))"
         let flaws = shown.verdicts.first.map { best in
             best.brokenRules.map { ". The start on \(best.name) breaks \($0.breach(on: best.name))" }
         }

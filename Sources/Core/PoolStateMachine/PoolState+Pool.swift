@@ -129,7 +129,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                \(PoolLimits.releasedPaths) paths are already released for all users, which is the limit. Remove one first: `ovm \
+                You can open at most \(PoolLimits.releasedPaths) paths to all users. Choose fewer paths, or close some first: `ovm \
                 pool set --unrelease PATH`.
                 """)
         }

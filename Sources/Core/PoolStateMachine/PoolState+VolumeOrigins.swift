@@ -70,7 +70,7 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). It can only be copied to another \
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). It can be copied to another \
                     \(original.kind.noun).
                     """)
         }
@@ -99,8 +99,8 @@ extension PoolState {
         throw Refused(
             .volumeInUse,
             """
-            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), and on this storage a \
-            disk cannot be copied while it is in use. \
+            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), and this copy cannot \
+            be made while the disk is in use. \
             \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
             """)
     }

@@ -60,8 +60,8 @@ extension PoolView {
     }
 
     /// Returns the advice that a refused start or migration would have. Nil if the decision has chosen a server.
-    package func cure(of decision: PlacementDecision, for machine: VirtualMachine) -> String? {
-        decision.chosen == nil ? state.cure(of: decision, for: machine) : nil
+    package func cure(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String? {
+        decision.chosen == nil ? state.cure(of: decision, for: machine, target: target) : nil
     }
 
     /// The refusal of a start now, whatever the servers are. Nil if there is none. The parameters are those of `decidePlacement`.

@@ -63,7 +63,7 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
             throw Self.failure("\(context.codingPath.first.map { "`\($0.stringValue)`" } ?? "a value") has the wrong type")
         } catch DecodingError.valueNotFound(_, let context) {
             let setting = context.codingPath.first.map { "the setting `\($0.stringValue)`" } ?? "a setting"
-            throw Self.failure("\(setting) has the JSON value `null`")
+            throw Self.failure("\(setting) contains the JSON value `null`")
         } catch {
             throw Self.failure("it is not valid JSON")
         }

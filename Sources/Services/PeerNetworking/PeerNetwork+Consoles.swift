@@ -12,7 +12,7 @@ import WireFormat
 extension PeerNetwork: ConsoleGateway {
     package func open(_ request: ConsoleRequest, on server: ServerID) async throws(ConsoleFailure) -> any ConsoleStream {
         guard !isClosing, let peer = peers[server] else {
-            throw .lost(cause: "The connection to the virtual machine's server failed.")
+            throw .lost(cause: "This agent cannot reach the virtual machine's server at the moment.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             throw .faulty(cause: "The pool has an invalid address for server \(peer.name) (\(peer.address)). Report this as a bug in ovm.")

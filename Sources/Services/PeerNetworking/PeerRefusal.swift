@@ -28,10 +28,10 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, let name):
-            "server \(name) reports that an earlier `ovm pool recover` has excluded this server from the pool"
+            "server \(name) reports that the local server was excluded from the pool by an earlier `ovm pool recover`"
         case .anotherGeneration(false, let name):
             """
-            it came from server \(name), which an earlier `ovm pool recover` has excluded from the pool. The log on \(name) explains \
+            server \(name) was excluded from the pool by an earlier `ovm pool recover`. The log on \(name) explains \
             how to rejoin the pool
             """
         case .replaced: "a newer connection took its place"

@@ -146,7 +146,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         case .transferEnd(nil) where isSender ? finisher != nil : end == nil: conclude(.success(()))
         case .transferEnd(nil): fail("\(other) ended the transfer before everything was sent.")
         case .transferEnd(let failure?):
-            conclude(.failure(TransferFailure("\(other) gave this reason: \"\(failure.cause)\"")))
+            conclude(.failure(TransferFailure("\(other) aborted the transfer. \(failure.cause)")))
             shut(nil)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .consoleEnd, .transferCall, .transferAccepted,
             .transferBytes:
@@ -210,7 +210,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         spoil(failure ?? over)
         // The other end names this server before the cause.
-        shut(failure == stopping ? TransferFailure("The agent is stopping.") : failure)
+        shut(failure == stopping ? TransferFailure("Its agent is stopping.") : failure)
     }
 
     /// Closes the channel. Bytes that have arrived completely can still be read.

@@ -154,7 +154,7 @@ package struct PoolJoin: Sendable {
             else {
                 throw SetupError.invalid(
                     cause: "The pool's answer does not match the join token.",
-                    cure: "The answer may come from another pool. Check the address, create a new token in the right pool, then join again."
+                    cure: "The answer may come from an impostor. Create a new token on a server that you trust, then join again."
                 )
             }
             try directory.authorityFiles.write(CertificateAuthority(pool: token.poolText, certificate: authority, key: authorityKey))

@@ -57,7 +57,8 @@ struct MigrationRouteTests {
         let (scene, _) = try await Self.running()
         let free = try await scene.send("GET", "/v1/vms/web01/migration").document(MigrationCheckDocument.self)
         let there = try await scene.send("GET", "/v1/vms/web01/migration?server=alpha").document(MigrationCheckDocument.self)
-        _ = try await scene.send("PUT", "/v1/servers/beta/maintenance")
+        // The maintenance of the source is no obstacle, so the advice must not end it.
+        for name in ["alpha", "beta"] { _ = try await scene.send("PUT", "/v1/servers/\(name)/maintenance") }
         let hindered = try await scene.send("GET", "/v1/vms/web01/migration").document(MigrationCheckDocument.self)
         let refused = try await scene.send("POST", "/v1/vms/web01/migrate", #"{"server":"beta"}"#)
 

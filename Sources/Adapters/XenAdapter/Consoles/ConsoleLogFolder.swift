@@ -29,8 +29,8 @@ package struct ConsoleLogFolder: Sendable {
                 guard Self.time(of: path) != nil else { throw .noLog(cause: "The virtual machine's server has no folder \(path).") }
                 throw .faulty(
                     cause: """
-                        The virtual machine has no console log yet. Logging begins when the machine starts, if xenconsoled on its server \
-                        runs with `--log=guest`.
+                        The virtual machine has no console log yet. Logging begins at the machine's next start, if xenconsoled on its \
+                        server runs with `--log=guest`.
                         """)
             }
             let files = files(ofDomainNamed: claim.name)

@@ -67,7 +67,7 @@ extension XenHypervisor {
             do throws(XenFailure) { return try remove(path, what) } catch {
                 log.warning(
                     """
-                    The guest's memory was restored, but the guest stays paused until the file with its saved memory is deleted. \
+                    The suspend was abandoned. The guest stays frozen until the file with its saved memory is deleted. \
                     \(error.reason) The agent will retry the deletion.
                     """
                 )

@@ -35,7 +35,7 @@ extension LibxlDomainConfiguration {
             let processors = selection.processors(of: topology)
             guard !processors.isEmpty else {
                 throw XenRefusal(
-                    cause: "The key `\(key)` lists only CPUs that the server does not have. The server has \(topology.nodes.count) CPUs.",
+                    cause: "The key `\(key)` matches none of the server's \(topology.nodes.count) CPUs.",
                     cure: "Correct `\(key)`, or choose a server with more CPUs.")
             }
             chosen.append(processors)

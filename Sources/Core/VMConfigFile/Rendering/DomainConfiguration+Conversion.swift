@@ -17,7 +17,7 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: file)
         } catch {
             throw DomainConfigurationError(
-                file: file, at: start, cause: "The configuration is too large.",
+                file: file, at: start, cause: "The converted configuration would be too large.",
                 cure: "Shorten it.")
         }
         guard reader == .xl || again.settings == settings else {

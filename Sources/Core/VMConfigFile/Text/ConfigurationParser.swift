@@ -125,13 +125,13 @@ struct ConfigurationParser {
             return ConfigurationValue(.number(value), at: position)
         case .kept: return ConfigurationValue(.numeral(literal), at: position)
         case .malformed:
+            let unit = literal.drop { $0.isASCII && $0.isNumber }.lowercased()
+            let hasUnit = ["k", "m", "g", "t"].contains { [$0, "\($0)b", "\($0)ib"].contains(unit) }
             throw refusal(
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
-                cure:
-                    """
-                    Write it without a unit or leading zeros. Memory is in MiB, such as 4096.
-                    """
-            )
+                cure: hasUnit
+                    ? "Write the number without a unit. Memory is in MiB, such as 4096."
+                    : "Write only digits, without leading zeros. If you meant text, put the value in quotes.")
         }
     }
 }

@@ -29,13 +29,8 @@ package enum RuleText {
 
     /// The message after a change of a rule.
     package static func sentence(of rule: RuleDocument, _ verb: String = "created") -> String {
-        let broken =
-            rule.broken.isEmpty
-            ? ""
-            : """
-             Some virtual machines already violate the rule (\(rule.broken.map(text(of:)).joined(separator: "; "))). The pool does not \
-             move them.
-            """
+        let breaches = rule.broken.map(text(of:)).joined(separator: "; ")
+        let broken = breaches.isEmpty ? "" : " Some virtual machines already violate the rule (\(breaches)). The pool does not move them."
         return "Rule \"\(rule.name)\" was \(verb)." + broken
     }
 

@@ -45,7 +45,7 @@ package enum DeclarationText {
             lines.append("The pool has no virtual machines on server \(name).")
         } else {
             lines.append("If you declare the server dead, the pool treats these virtual machines as powered off: \(machines(of: server)).")
-            lines.append("Those that were running restart on other servers, unless their `autostart` setting is off.")
+            lines.append("The pool then tries to restart those that were running, unless their `autostart` setting is off.")
             lines.append("If server \(name) is still on, a virtual machine could run on two servers at once and corrupt its disks.")
         }
         return lines.joined(separator: "\n") + "\n"

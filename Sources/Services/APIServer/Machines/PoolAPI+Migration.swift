@@ -35,7 +35,7 @@ extension PoolAPI {
                 obstacle: state.allowedOperations(of: machine).contains(.migrate)
                     ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
                 servers: explanation.servers)
-            if check.obstacle == nil { check.cure = state.cure(of: outlook.decision, for: machine) }
+            if check.obstacle == nil { check.cure = state.cure(of: outlook.decision, for: machine, target: target) }
             return check
         }
     }

@@ -222,7 +222,7 @@ enum OpenAPIProblems {
         "createGroup": groupNameTaken, "changeGroup": groupNameTaken,
         "deleteGroup": PoolRefusal(
             .groupInUse,
-            "Group \"shop\" still has members: anna. Remove each member first, for example: `ovm account set anna --remove-group shop`."),
+            "Group \"shop\" still has members: anna. Remove each member first: `ovm account set anna --remove-group shop`."),
         "assignMachine": PoolRefusal(
             .quotaExceeded,
             """

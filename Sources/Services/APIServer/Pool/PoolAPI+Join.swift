@@ -70,7 +70,7 @@ extension PoolAPI {
                 cure: "Repeat `ovm pool join` with `--query HOST:PORT`, which sets the address that clients connect to.")
         }
         return APIRefusal(
-            .badRequest, cause: "The join failed on the pool's server, which reported: \"\(error.message)\"",
+            .badRequest, cause: "The join failed. The server that handled the request reported: \"\(error.message)\"",
             cure: "Fix the problem on that server, then run `ovm pool join` here again.")
     }
 

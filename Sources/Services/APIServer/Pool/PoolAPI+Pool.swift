@@ -35,7 +35,7 @@ extension PoolAPI {
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
-                Int(seconds), "time after which the pool replaces an unreachable voting server", PoolLimits.voterReplacementSeconds,
+                Int(seconds), "setting `voterReplacementSeconds`", PoolLimits.voterReplacementSeconds,
                 unit: "s")
         }
         let change = PoolSettingsChange(

@@ -78,7 +78,8 @@ struct AdoptionPlan: Sendable {
         add(word, machine.folder, machine.name, machine.isPresent ? nil : wish)
         guard machine.isPublic, !machine.isPresent else { return }
         let advice = "To share the machine, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
-        steps[steps.count - 1].document.notes.append("This virtual machine was public in Oracle VM, but is private in this pool. \(advice)")
+        steps[steps.count - 1].document.notes.append(
+            "This virtual machine was public in Oracle VM, but is not public in this pool. \(advice)")
     }
 
     private mutating func add(_ kind: AdoptedKindWord, _ source: String, _ name: String, _ wish: Wish?) {

@@ -94,7 +94,7 @@ extension APIRefusal {
     static func stray(_ name: String, with other: String, cure: String? = nil) -> APIRefusal {
         APIRefusal(
             .badRequest, cause: "The field `\(name)` is allowed only together with \(other).",
-            cure: cure ?? "Add \(other), or omit `\(name)`.")
+            cure: cure ?? "Omit `\(name)`.")
     }
 }
 

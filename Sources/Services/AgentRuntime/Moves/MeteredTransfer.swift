@@ -58,7 +58,7 @@ actor MeteredTransfer: TransferStream {
             try await clock.sleep(pause)
         } catch {
             // A cancelled caller closes the stream.
-            base.close(TransferFailure("The agent is stopping."))
+            base.close(TransferFailure("Its agent is stopping."))
             throw TransferFailure("The transfer was cancelled.")
         }
     }

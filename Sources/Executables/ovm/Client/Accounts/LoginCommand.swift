@@ -142,7 +142,7 @@ struct LogoutCommand: AsyncParsableCommand {
             guard let store = client.query.store, try store.read().session != nil else {
                 Console.complain(
                     """
-                    You did not log in with `ovm login`, so there is no session to end. If you use an account token, you can revoke it \
+                    You are not logged in with `ovm login`, so there is no session to end. If you use an account token, you can revoke it \
                     with `ovm account token rm`.
                     """
                 )
@@ -160,7 +160,7 @@ struct LogoutCommand: AsyncParsableCommand {
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
             if rest.hasCredential {
-                Console.note("However, your commands still work, because \(store.path) also contains a token or certificate.\n")
+                Console.note("However, \(store.path) also contains a token or certificate. Your next commands will use that credential.\n")
             }
         }
     }

@@ -12,8 +12,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 
             To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
 
-            A virtual machine with local disks cannot migrate. To move it, stop it and copy its disks to another server. Then set \
-            --preferred to that server, and start the machine.
+            A virtual machine with local disks cannot migrate. To move it, stop it and copy its disks to the same paths on another server. \
+            Then set --preferred to that server, and start the machine. This works only for disks outside the pool's repositories.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
@@ -53,7 +53,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var vcpus: Int?
     @Option(
         help: ArgumentHelp(
-            "The servers that may run the virtual machine. Despite the option's name, the pool never uses another server to other servers.",
+            "The servers that may run the virtual machine. Despite the option's name, the pool never uses any other server.",
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?

@@ -43,8 +43,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             """
-            The servers that may run the virtual machine (default: all). Despite the option's name, the pool never uses another server to \
-            other servers.
+            The servers that may run the virtual machine (default: all). Despite the option's name, the pool never uses any other server.
             """,
             valueName: "server,server"),
         completion: .serverLists)
