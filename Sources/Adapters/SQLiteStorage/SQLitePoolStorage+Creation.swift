@@ -20,7 +20,7 @@ extension SQLitePoolStorage {
         guard try !files.exist() else {
             throw .cannotOpen(
                 path: path,
-                reason: "Its files are left over from an earlier pool. Move \(path)* to another folder.")
+                reason: "Files of an earlier pool are in the way. Move \(path)* out of the data directory, then try again.")
         }
         let draft = StorageFiles(path: path + ".new")
         try draft.remove()

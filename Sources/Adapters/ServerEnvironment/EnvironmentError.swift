@@ -63,7 +63,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             Run `rm \(runs)/runs` to reset this check, then start the agent.
             """
         case .noFreePort:
-            "No free port was found on 127.0.0.1. Stop some programs, then try again."
+            "No free port was found on 127.0.0.1. Find the programs that hold many ports (`ss -tanp`), stop them, then try again."
         }
     }
 

@@ -71,12 +71,12 @@ package struct RunCounter: Hashable, Sendable {
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
             // A new data directory replaces the inner file, but a damaged outer file would also stop the join.
-            let deletion = file == outerFile ? "delete the damaged file and " : ""
+            let deletion = file == outerFile ? "delete \(file), and " : ""
             throw .failed(
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
                     If it was never restored, run `rm -f \(innerFile) \(outerFile)`. If it was restored, or you are not sure, remove this \
-                    server from the pool. After the removal, \(deletion)join again with a new data directory.
+                    server from the pool. Then \(deletion)run `ovm pool join` with an empty data directory.
                     """)
         }
         return number

@@ -55,7 +55,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "The machine's domain (ID \(number)) is not in the state `crashed` or `shutdown`."
+            "A dump needs a domain that has crashed or shut down, but domain \(number) has done neither."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number):
             """

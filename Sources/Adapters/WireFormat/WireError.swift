@@ -13,7 +13,7 @@ package struct WireError: Error, Hashable, Sendable {
     static func unknown(_ what: String) -> WireError {
         WireError("The value of the field `\(what)` is unknown to this version of ovm.", isNewer: true)
     }
-    static var unknownField: WireError { WireError("One of its fields is unknown to this version of ovm.", isNewer: true) }
+    static var unknownField: WireError { WireError("The data has a field that this version of ovm does not know.", isNewer: true) }
     static func missing(_ what: String) -> WireError { WireError("The field `\(what)` is missing.") }
     static func outOfRange(_ what: String) -> WireError { WireError("The value of the field `\(what)` is out of range.") }
 }

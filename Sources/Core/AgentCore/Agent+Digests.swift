@@ -67,9 +67,9 @@ extension Agent {
             return halt(
                 """
                 The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
-                \(index). The pool cannot tell which data is correct. Save a copy of the data directory of both servers for analysis. To \
-                continue with the master's data, run `ovm server remove \(name)` on another server, and join \(name) again with an empty \
-                data directory (`ovm pool join`).
+                \(index). The pool cannot tell which data is correct. Save a copy of each server's data directory for analysis. To \
+                continue with the master's data, run `ovm server remove \(name)` on another server. Then, on \(name), run `ovm pool join` \
+                with an empty data directory.
                 """, &effects)
         }
         let others = raft.committedConfiguration.voters.sorted().filter { voter in
@@ -84,8 +84,8 @@ extension Agent {
         halt(
             """
             This server (\(name)) has different pool data than most voting servers (\(names)). The difference was found at log entry \
-            \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server, and join \
-            \(name) again with an empty data directory (`ovm pool join`).
+            \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server. Then, on \
+            \(name), run `ovm pool join` with an empty data directory.
             """, &effects)
     }
 

@@ -83,9 +83,8 @@ extension Agent {
                 .warning,
                 """
                 This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check the \
-                network between the servers. If it works, run `ovm server ls` on another server. If that list shows a master, and \(name) \
-                stays unreachable, \(name) must join again. Run `ovm server remove \(name)` on the master. Then run `ovm pool join` on \
-                \(name), with an empty data directory.
+                network between the servers. If the other servers have a master (`ovm server ls`) and this warning continues, follow "Join \
+                a server again" in Deploy/README.md.
                 """))
     }
 

@@ -33,7 +33,7 @@ extension PoolCommand {
         case .createMachine, .createTemplate, .machine(_, .changeDevice): "Shorten the configuration."
         case .machine(_, .change(let change)) where change.configuration != nil: "Shorten the configuration."
         case .machine(_, .putTag): "Shorten the value of the tag."
-        case .createRule, .rule: "Name fewer virtual machines or tags."
+        case .createRule, .rule: "Include fewer virtual machines or tags in one request."
         case .changeSettings: "Send fewer paths in one request."
         default: "Shorten the longest text or list in the request."
         }

@@ -104,7 +104,7 @@ extension VirtualMachine {
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "The guest no longer runs, because a suspend or migration failed. \(failure)"
+                "A suspend or migration failed, and afterwards the guest could not be made to run again. \(failure)"
             )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }

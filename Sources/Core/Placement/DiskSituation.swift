@@ -164,7 +164,7 @@ extension PlacementRefusal {
                 `ovm vm set \(machine) --preferred SERVER`.
                 """
         case .seenOutside(let copy):
-            return "Run `xl shutdown \(copy.domain)` on server \(copy.name), then try again."
+            return "To stop the machine's unmanaged copy, run `xl shutdown \(copy.domain)` on server \(copy.name). Then try again."
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
@@ -185,7 +185,8 @@ extension PlacementRefusal {
         guard !StoragePath.isBelow(path, "/dev") else {
             return
                 """
-                If the disk is on a SAN, connect each server to it, and replace \(path) with the path that `ovm server show SERVER` lists.
+                If the disk is on a SAN, connect each server to it. Then find the disk's stable path with `ovm server show SERVER`, and \
+                use that path in the vm.cfg.
                 """
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path

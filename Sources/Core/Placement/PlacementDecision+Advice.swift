@@ -83,7 +83,7 @@ extension PlacementRefusal {
         switch self {
         case .inMaintenance: return "A manager can take \(server) out of maintenance: `ovm server maintenance off \(server)`."
         case .imageNotReached(let image):
-            let advice = image.root.map { "Mount \($0) on a running server" } ?? "Make server \(image.name) available again"
+            let advice = image.root.map { "Mount \($0) on a running server" } ?? "Bring server \(image.name) back into service"
             return "\(advice), \(discard)"
         case .notEnoughMemory: return makeRoom + orResize("less memory", "--memory SIZE")
         case .notEnoughProcessors: return makeRoom + orResize("fewer CPUs", "--vcpus COUNT")
@@ -97,15 +97,15 @@ extension PlacementRefusal {
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
             return """
-                If the storage is not mounted, mount it. If it is mounted, import the disk's file with `ovm disk import`, and attach \
-                the new disk in place of the old one.
+                If the folder is only unmounted, mount it. If the file is outside the pool's storage folders, import it with `ovm disk \
+                import`, and attach the new disk in place of the old one.
                 """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended:
-            return "The machine needs a server with CPUs like those on which it was suspended. Add such a server, \(discard)"
+            return "Add a server that has compatible CPUs, \(discard)"
         case .processorDiffers:
-            return "A migration needs compatible CPUs, but a stop followed by a start does not."
+            return "A running machine needs compatible CPUs, but a stopped machine can start on other CPUs."
         case .hypervisorOlder:
             return "A running machine cannot migrate to an older Xen, but a stopped machine can start on one."
         case .storageNotShared:

@@ -54,7 +54,7 @@ extension PoolState {
             return "The pool will start the virtual machine in a moment."
         }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
-            return "The pool first tries to start the machines that have start order \(earlier)."
+            return "This machine is waiting until the pool has tried to start the machines with start order \(earlier)."
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The pool will start the virtual machine in a moment." }
@@ -96,8 +96,8 @@ extension PoolState {
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
         return (
             """
-            \(cause) It also needs \(needs.virtualCPUs) virtual CPUs, but the server with the most free memory has room for only \
-            \(room.virtualCPUs).
+            The virtual machine needs \(needs.memory) of memory and \(needs.virtualCPUs) virtual CPUs. The best available server has room \
+            for only \(room.memory) MiB and \(room.virtualCPUs) virtual CPUs.
             """,
             "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
         )

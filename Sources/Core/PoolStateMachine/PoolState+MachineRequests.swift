@@ -152,7 +152,7 @@ extension PoolState {
         let others = scores.dropFirst().map { "\($0.share) would stay free on \($0.server)" }
         let comparison = others.isEmpty ? "" : ". For comparison, \(Self.enumeration(others))"
         let flaws = shown.verdicts.first.map { best in
-            best.brokenRules.map { ". The start on \(best.name) breaks \($0.breach(on: best.name))" }
+            best.brokenRules.map { ". This choice goes against \($0.breach(on: best.name))" }
         }
         let broken = flaws?.joined() ?? ""
         return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken)"

@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                You can open at most \(PoolLimits.releasedPaths) paths to all users. Choose fewer paths, or close some first: `ovm \
-                pool set --unrelease PATH`.
+                At most \(PoolLimits.releasedPaths) paths can be released for use by all users. Release fewer paths, or withdraw some \
+                first: `ovm pool set --unrelease PATH`.
                 """)
         }
     }

@@ -52,7 +52,7 @@ extension PoolState {
             // The task of a machine or a template can make several volumes.
             guard let volume = volumes[id], user(of: volume) == nil else { return "All new disks are ready." }
             return "\(volume.subject) is ready."
-        case .resize: return "The disk has its new size."
+        case .resize: return "The disk was resized."
         case .delete: return "The deletion is complete."
         }
     }

@@ -99,8 +99,8 @@ extension PoolState {
         throw Refused(
             .volumeInUse,
             """
-            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), and this copy cannot \
-            be made while the disk is in use. \
+            \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), so the disk cannot be \
+            copied now. \
             \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
             """)
     }
@@ -125,7 +125,12 @@ extension PoolState {
     private func check(_ url: String, _ entry: PoolEntry) throws(Refused) {
         guard role(of: entry.principal).map({ $0 >= .manager }) ?? false else {
             throw Refused(
-                .notAllowed, "You need the role `manager` to import a file from a URL. Download the file to your computer, then upload it.")
+                .notAllowed,
+                """
+                You need the role `manager` to import a file from a URL. Without that role, you can download the file to your computer and \
+                then upload it.
+                """
+            )
         }
         let rest = url.hasPrefix("https://") ? url.dropFirst(8) : url.hasPrefix("http://") ? url.dropFirst(7) : ""
         let host = rest.prefix { $0 != "/" && $0 != "?" && $0 != "#" }

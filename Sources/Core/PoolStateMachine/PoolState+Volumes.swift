@@ -123,8 +123,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                \(volume.subject) is already \(volume.size) and cannot shrink. Choose a larger size, or copy the data to a new disk: \
-                `ovm disk create`.
+                \(volume.subject) has \(volume.size), and a disk can only grow. To enlarge it, choose more than \(volume.size). If you \
+                need a smaller disk, create one (`ovm disk create`) and copy the data to it.
                 """)
         }
         try check(size, of: volume.name)

@@ -57,7 +57,7 @@ package struct PoolView: Sendable {
         shown.strays = server.strays.filter { machine($0.machine) != nil }
         shown.death = server.death.map { DeathDeclaration(boot: $0.boot, ended: []) }
         if server.obstacle != nil {
-            shown.obstacle = "Server \(server.name) cannot connect to the pool. Only an administrator can see why."
+            shown.obstacle = "Server \(server.name) cannot connect to the pool. The reason is shown only to administrators."
         }
         return shown
     }

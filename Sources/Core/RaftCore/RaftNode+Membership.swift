@@ -62,6 +62,6 @@ extension RaftNode {
         {
             emit(.timeoutNow, to: target)
         }
-        stepDown(because: "it was removed from the servers that elect the master")
+        stepDown(because: "it no longer has a vote in the pool")
     }
 }

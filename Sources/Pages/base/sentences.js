@@ -22,7 +22,7 @@ const buttonOf = (command) => {
   return word && `“${word}”`;
 };
 
-const HAS_COMMAND = /`ovm |`--/;
+const HAS_COMMAND = /`ovm |`--|same Idempotency-Key/;
 
 /** Returns the text without the commands that a button replaces, or that only look at something. */
 export function withoutCommands(text) {
@@ -32,6 +32,7 @@ export function withoutCommands(text) {
       .replace(/Use `--(memory|vcpus) \w+( --vcpus \w+)?`, or omit `--start` to create \S+ without starting it/, (_, option, both) =>
         option === "memory" ? `Choose less memory${both ? " and fewer virtual CPUs" : ""}` : "Choose fewer virtual CPUs",
       )
+      .replace(", or send the request again with the same Idempotency-Key", ". If not, try again")
       .replace(/,? (?:for example )?with `--(?:soft|group \S+)`/g, "")
       // "To start the machine, run `ovm vm start web01`."
       .replace(/(^|\. )(To [^.`]*?)(?::|, run) `ovm ([^`]*)`\./g, (_, before, purpose, command) => {

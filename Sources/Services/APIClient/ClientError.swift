@@ -8,6 +8,8 @@ package enum ClientError: Error, Hashable, Sendable {
     case unreachable(cause: String, cure: String? = ClientError.cureOfNoMaster)
     /// The request was sent, but it is unknown whether it was carried out.
     case outcomeUnknown(cause: String)
+    /// The request started this task, but no server reports its result.
+    case taskOutOfReach(UInt64)
     /// The pool refused the request.
     case problem(ProblemDocument)
     /// The answer is not usable for this program. The request has changed nothing. `cure` is nil if no advice fits.
@@ -39,6 +41,11 @@ package enum ClientError: Error, Hashable, Sendable {
         case .outcomeUnknown(let cause):
             "The outcome of the request is unknown. \(cause) Wait a moment, then check whether the change was made. "
                 + "If not, repeat the command."
+        case .taskOutOfReach(let task):
+            """
+            Task \(task) was started, but its result is unknown, because no Server Pool Master can be reached now. Wait a moment, then run \
+            `ovm task show \(task)`. Repeat the command only if the task has failed.
+            """
         case .problem(let problem):
             problem.commandLineDetail
         case .badAnswer(let cause, let cure):
@@ -69,7 +76,7 @@ package enum ClientError: Error, Hashable, Sendable {
         case .problem(let problem) where problem.kind == .outcomeUnknown: 4
         case .problem, .badAnswer, .taskFailed, .badRequest: 1
         case .unreachable: 3
-        case .outcomeUnknown, .cancelled: 4
+        case .outcomeUnknown, .taskOutOfReach, .cancelled: 4
         }
     }
 

@@ -127,7 +127,7 @@ extension PeerNetwork: TransferPort {
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
         guard board.awaited[attempt] == nil else {
             throw TransferFailure(
-                "The target server was asked twice to receive the machine. Start the migration again.")
+                "The target server received a duplicate request for this migration. Start the migration again.")
         }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }

@@ -28,11 +28,11 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, let name):
-            "server \(name) reports that the local server was excluded from the pool by an earlier `ovm pool recover`"
+            "server \(name) reports that an earlier `ovm pool recover` has excluded this agent from the pool"
         case .anotherGeneration(false, let name):
             """
-            server \(name) was excluded from the pool by an earlier `ovm pool recover`. The log on \(name) explains \
-            how to rejoin the pool
+            server \(name) was excluded from the pool by an earlier `ovm pool recover`. For the steps to rejoin, run `journalctl -u \
+            ovm-agent` on \(name)
             """
         case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):

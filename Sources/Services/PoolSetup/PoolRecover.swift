@@ -67,7 +67,7 @@ package struct PoolRecover: Sendable {
             throw .invalid(
                 cause: "Server \(server.name) still answers at \(address). A recovery now could leave the pool with two masters.",
                 cure: """
-                    If the pool still accepts changes, you do not need a recovery. If it does not, stop the agent on \(server.name) \
+                    You need a recovery only if the pool no longer accepts changes. In that case, stop the agent on \(server.name) \
                     (`systemctl disable --now ovm-agent`), then repeat this command.
                     """)
         }
@@ -120,10 +120,9 @@ extension PoolRecover {
             Recover the pool only if at least half of the voting servers are permanently lost.
 
             If several servers are left, recover only on the one with the newest data.
-              To find it, open this prompt on each server, and note the two numbers shown, term and index.
-              Press Enter to leave the prompt without a change.
-              Choose the server with the highest term. If the terms are equal, choose the highest index.
               This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
+              To get these numbers from another server, run `ovm pool recover` there, and press Enter to cancel.
+              Choose the server with the highest term. If the terms are equal, choose the highest index.
 
             If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.
               Changes that are stored only on the other servers (\(others)) will be lost.
@@ -143,8 +142,8 @@ extension PoolRecover {
     /// The advice after the operator has not confirmed, or if there is no terminal to ask on.
     package var unconfirmed: String {
         """
-        Nothing was changed, because you did not confirm with the pool's name. \
-        To confirm, repeat the command with `--yes \(poolName)`. Do this only if at least half of the voting servers are permanently lost.
+        Nothing was changed, because you did not confirm the recovery. Recover the pool only if at least half of the voting servers are \
+        permanently lost. To confirm, repeat the command with `--yes \(poolName)`.
         """
     }
 

@@ -43,7 +43,7 @@ package struct ServerSetup: Sendable {
         for path in storageRoots ?? [] where !AgentConfiguration.isStorageRoot(path) {
             throw .invalid(
                 cause: "\(path.prefix(80)) cannot be a storage root.",
-                cure: "Set --storage-root to an absolute path without a trailing slash.")
+                cure: "Set --storage-root to a path that begins with a slash and does not end with one, such as /OVS/main.")
         }
         self.storageRoots = storageRoots
         self.hardware = hardware

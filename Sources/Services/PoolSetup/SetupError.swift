@@ -42,7 +42,7 @@ package enum SetupError: Error, Hashable, Sendable {
         switch error {
         case .unreachable, .badRequest: return false
         case .problem(let problem): return problem.kind == .outcomeUnknown
-        case .outcomeUnknown, .badAnswer, .cancelled, .taskFailed: return true
+        case .outcomeUnknown, .taskOutOfReach, .badAnswer, .cancelled, .taskFailed: return true
         }
     }
 }

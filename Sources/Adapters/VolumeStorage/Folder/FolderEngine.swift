@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` lists this folder, write {"identity": \
-                "UUID"} into the file, with the UUID from `ovm storage show REPOSITORY`. If the folder is not listed, delete the file and \
-                try again.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. Check whether `ovm storage ls` lists \(root.path). If not, \
+                delete the file and try again. If it does, get the repository's UUID from `ovm storage show REPOSITORY`. Then replace the \
+                file's content with {"identity": "UUID"}.
                 """)
         }
         return identity
@@ -92,7 +92,12 @@ struct FolderEngine: FileEngine {
     /// Returns nil if the folder of the volume does not exist.
     func find(_ file: String, making: Bool = false) throws(StorageStop) -> Location? {
         guard let file = VolumeFile(file) else {
-            throw .other("\"\(file)\" is not a valid path for a disk or an ISO file. No part of the path may begin with a dot.")
+            throw .other(
+                """
+                "\(file)" is not a valid path for a disk or an ISO file. A path can have at most \(VolumeFile.deepest) parts. Each part \
+                must be a plain name of at most \(VolumeFile.longestName) bytes that does not begin with a dot.
+                """
+            )
         }
         var folder = try openRoot()
         for name in file.folders {

@@ -4,9 +4,9 @@ import PoolModel
 ///
 /// Names that begin with a dot belong to the engine: drafts, notes, the marker and the bin.
 struct VolumeFile: Hashable, Sendable {
-    private static let deepest = 8
+    static let deepest = 8
     /// Drafts have longer names than their volumes, and Linux allows 255 bytes.
-    private static let longestName = 180
+    static let longestName = 180
 
     let folders: [String]
     let name: String

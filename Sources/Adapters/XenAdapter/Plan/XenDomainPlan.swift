@@ -28,7 +28,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         // The domain `web--incoming` would share its console log with `web`, which may belong to another account.
         guard !specification.name.text.hasSuffix("--incoming") else {
             throw XenRefusal(
-                cause: "Xen uses names that end in `--incoming` for migrations.",
+                cause: "The machine's name ends in \"--incoming\", and Xen reserves such names for migrations.",
                 cure: "Give the virtual machine another name: `ovm vm rename \(specification.name) NAME`.")
         }
         let configuration: DomainConfiguration

@@ -67,8 +67,8 @@ extension XenHypervisor {
             do throws(XenFailure) { return try remove(path, what) } catch {
                 log.warning(
                     """
-                    The suspend was abandoned. The guest stays frozen until the file with its saved memory is deleted. \
-                    \(error.reason) The agent will retry the deletion.
+                    The suspend was abandoned, but the guest is still frozen. Before the guest may continue, the agent must delete the \
+                    memory image. \(error.reason) The agent will retry the deletion.
                     """
                 )
                 sleep(10)

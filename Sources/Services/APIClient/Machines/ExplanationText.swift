@@ -42,7 +42,7 @@ package enum ExplanationText {
         }
         return """
             \(check.machine) can migrate from \(check.from) to \(chosen)\
-            \(check.isLive ? " while it runs" : ". It will be paused for the whole migration").
+            \(check.isLive ? " while it runs" : ", but the guest would be paused for the whole migration").
             """
     }
 

@@ -45,7 +45,11 @@ extension RepositoryText {
         switch repository.servers.count {
         case 0:
             return TextTable.printable(
-                "Repository \"\(repository.name)\" was added, but no server sees it yet. Check again with `ovm storage ls`.")
+                """
+                Repository "\(repository.name)" was added, but no server has reported access to it yet. Wait a moment, then check with \
+                `ovm storage ls`.
+                """
+            )
         case 1:
             return TextTable.printable(
                 """

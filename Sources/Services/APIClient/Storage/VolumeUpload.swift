@@ -70,7 +70,7 @@ package struct VolumeUpload: Sendable {
             guard !isSent else { return report(.completing) }
             var cause: String?
             if let task = present.task { cause = try await client.task(task).cause }
-            return report(.waiting(cause: cause ?? "No server can receive the file now."))
+            return report(.waiting(cause: cause ?? "No server can receive the file at the moment."))
         }
         guard let address = WebAddress(place) else {
             throw ClientError.badAnswer(cause: "The pool sent an invalid address for the upload: \(place).")

@@ -16,7 +16,7 @@ extension PoolClient {
 
     /// Asks for the result of a task that this client started.
     ///
-    /// - Throws: `.outcomeUnknown` if no server answers. The task may be running or done, so "nothing was changed" would be wrong.
+    /// - Throws: `.taskOutOfReach` if no server answers. The task may be running or done, so "nothing was changed" would be wrong.
     package static func asking<Value>(
         afterBegun task: UInt64, _ ask: () async throws(ClientError) -> Value
     ) async throws(ClientError) -> Value {
@@ -24,12 +24,7 @@ extension PoolClient {
             return try await ask()
         } catch {
             guard error.meansNothingDone else { throw error }
-            throw .outcomeUnknown(
-                cause:
-                    """
-                    Task \(task) was started, but then no Server Pool Master could be reached. `ovm task show \(task)` will show its result.
-                    """
-            )
+            throw .taskOutOfReach(task)
         }
     }
 

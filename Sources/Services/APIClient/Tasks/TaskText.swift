@@ -7,7 +7,7 @@ package enum TaskText {
             .init("ID", .right), .init("KIND"), .init("TARGET"), .init("STATUS", isStatus: true), .init("PROGRESS"), .init("STARTED"),
             .init("BY"),
             .init("ENDED", isWide: true),
-            .init("CAUSE"),
+            .init("DETAILS"),
         ])
         for task in tasks {
             table.add([
@@ -25,7 +25,7 @@ package enum TaskText {
         list.add("kind", task.kind)
         list.add("target", task.target)
         list.add("status", status: task.status)
-        list.add("cause", task.cause)
+        list.add("details", task.cause)
         list.add("progress", task.progress.map { "\(progress($0)), as of \(QuantityText.time($0.asOf))" })
         list.add("by", task.principal)
         list.add("started", QuantityText.time(task.startedAt))

@@ -139,7 +139,7 @@ extension PoolAPI {
         .unauthenticated, cause: "The name or the password is wrong.",
         cure: "Try again, or ask an administrator for a new password: `ovm account password NAME`.")
     static let wrongOldPassword = APIRefusal(
-        .forbidden, cause: "Your current password is wrong.",
+        .forbidden, cause: "The password that you entered is not your current password.",
         cure: "Try again, or ask an administrator for a new password: `ovm account password NAME`.")
     static let noSession = APIRefusal(
         .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",

@@ -46,8 +46,8 @@ extension PoolAPI {
             .gone, cause: "This server cannot list all changes since index \(index).",
             cure:
                 """
-                Read the current state again, for example with GET /v1/vms. Then start a new watch with `since` set to the index in the \
-                response. If you made several requests, use the lowest index.
+                Read the current state again, for example with GET /v1/vms. Then start a new watch with `since` set to the index in that \
+                response. If you read the state with several GET requests, use the lowest of their indexes.
                 """
         )
     }

@@ -60,7 +60,7 @@ extension PoolAPI {
         let written = try await write(.machine(try Self.machine(request), operation), for: request, body: body)
         guard case .task(let id) = written.result else {
             throw APIRefusal(
-                .internalError, cause: "The pool did not return a task for this request because of an internal error.",
+                .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",
                 cure: "Check the tasks with GET /v1/tasks.")
         }
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in

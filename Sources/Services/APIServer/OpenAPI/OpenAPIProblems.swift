@@ -53,7 +53,7 @@ enum OpenAPIProblems {
         case .storageUnavailable: APIRefusal(VolumeError(.full, "The storage is full. Delete unused disks or ISO files, then try again."))
         case .internalError:
             APIRefusal(
-                .internalError, cause: "The pool did not return a task for this request because of an internal error.",
+                .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",
                 cure: "Check the tasks with GET /v1/tasks.")
         // No operation documents this problem, since a documented operation uses its own method.
         case .methodNotAllowed: RouteTable.wrongMethod("TRACE", operation.path, allowed: [operation.method])

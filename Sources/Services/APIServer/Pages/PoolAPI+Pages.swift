@@ -69,7 +69,7 @@ extension PoolAPI {
     private static let absence = """
         This program was built without the web UI.
 
-        Build it with `make release`, which fetches the libraries of the web UI, and start the agent again.
+        Rebuild ovm with `make release`, which fetches the libraries of the web UI, and start the agent again.
         Until then, use the command line: `ovm --help`.
 
         """

@@ -65,9 +65,12 @@ extension PoolAPI {
         if case .nameRefused(let name) = error {
             return APIRefusal(
                 .badRequest,
-                cause: "The joining server's host name \(APIRefusal.shown(name)) is neither an IP address nor a valid DNS name "
-                    + "(letters, digits, hyphens and dots).",
-                cure: "Repeat `ovm pool join` with `--query HOST:PORT`, which sets the address that clients connect to.")
+                cause:
+                    """
+                    Clients would connect to the joining server at \(APIRefusal.shown(name)), but that is not a valid DNS name (letters, \
+                    digits, hyphens and dots).
+                    """,
+                cure: "Give the clients another address: repeat `ovm pool join` with `--query HOST:PORT`.")
         }
         return APIRefusal(
             .badRequest, cause: "The join failed. The server that handled the request reported: \"\(error.message)\"",

@@ -62,7 +62,8 @@ struct AdoptionPlan: Sendable {
 
     private static func explanation(of fault: UnusableFile.Fault) -> String {
         switch fault {
-        case .link: "It is a symbolic link. If the link points into another repository, adopt that repository too."
+        case .link:
+            "It is a symbolic link. If its target is in another repository, adopt that repository to bring the target into the pool."
         case .special: "It is not a regular file."
         case .badName: "Its name has control characters (shown as ?), or is too long. Rename the file, then try again."
         case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."

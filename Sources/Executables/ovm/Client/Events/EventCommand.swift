@@ -49,7 +49,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. The pool no longer stores tag changes from event \(index) or earlier.\n
+                        This list is incomplete. Tag changes up to and including event \(index) are no longer stored.\n
                         """
                     )
                 }

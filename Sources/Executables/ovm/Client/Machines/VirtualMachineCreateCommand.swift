@@ -116,7 +116,8 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With a template, the first --disk sets the size of the new machine's first disk, and so on. Any further --disk adds a disk.
+                With a template, the --disk options set the sizes of the copied disks, in order. If you give more --disk options than the \
+                template has disks, the extra ones add disks.
                 """,
             valueName: "size"),
         completion: .diskNames)

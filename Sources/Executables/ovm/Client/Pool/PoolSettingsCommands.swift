@@ -47,8 +47,8 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
             Use --correct-time if the pool's time (see `ovm pool status`) is ahead of the real time. First synchronize all server clocks, \
-            and wait 30 seconds. Then run the command below. If the wrong time has made your account expire, run the command from an \
-            account without an expiry date.
+            and wait 30 seconds. Then run the command below. While the pool's time is ahead, accounts can expire too early. If yours has \
+            expired, use an account that has no expiry date.
 
               ovm pool set --correct-time
             """)
