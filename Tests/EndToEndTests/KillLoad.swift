@@ -71,7 +71,7 @@ actor KillLoad {
             acknowledged[machine, default: [:]][key] = value
         } catch {
             switch error {
-            case .outcomeUnknown, .cancelled: counts.unknown += 1
+            case .outcomeUnknown, .taskOutOfReach, .cancelled: counts.unknown += 1
             case .unreachable:
                 counts.refused += 1
                 refused[machine, default: []].insert(key)

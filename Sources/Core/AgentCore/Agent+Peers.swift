@@ -83,8 +83,8 @@ extension Agent {
                 .warning,
                 """
                 This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check the \
-                network between the servers. If the other servers have a master (`ovm server ls`) and this warning continues, follow "Join \
-                a server again" in Deploy/README.md.
+                network between the servers. If the network works and the other servers have a master (`ovm server ls`), see "A server was \
+                down for a long time" in Deploy/README.md.
                 """))
     }
 

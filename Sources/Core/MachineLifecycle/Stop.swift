@@ -54,7 +54,7 @@ extension VirtualMachine {
         let name = servers[image.server].name
         step.forget(
             image,
-            failure.map { "Server \(name) has left the memory image behind. \($0)" } ?? "Server \(name) has deleted the memory image.")
+            failure.map { "The cleanup on server \(name) failed. \($0)" } ?? "Server \(name) has deleted the memory image.")
         return step
     }
 

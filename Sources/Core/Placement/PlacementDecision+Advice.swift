@@ -33,7 +33,7 @@ extension PlacementDecision {
         guard let cure, status != .suspended else {
             return "Clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
         }
-        return "\(cure) Or clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
+        return "\(cure) You can also clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
     }
 }
 
@@ -97,15 +97,15 @@ extension PlacementRefusal {
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
             return """
-                If the folder is only unmounted, mount it. If the file is outside the pool's storage folders, import it with `ovm disk \
-                import`, and attach the new disk in place of the old one.
+                If the disk's file is in a storage folder that is not mounted, mount that folder. If the file is outside the pool's \
+                storage folders, import it with `ovm disk import`, and attach the new disk in place of the old one.
                 """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended:
             return "Add a server that has compatible CPUs, \(discard)"
         case .processorDiffers:
-            return "A running machine needs compatible CPUs, but a stopped machine can start on other CPUs."
+            return "The CPUs only prevent a migration. They do not prevent a stop and a new start on server \(server)."
         case .hypervisorOlder:
             return "A running machine cannot migrate to an older Xen, but a stopped machine can start on one."
         case .storageNotShared:

@@ -94,10 +94,11 @@ extension PoolState {
             ? "no suitable server has room for more than \(room.memory) MiB" : "the largest server has only \(memory) for virtual machines"
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
+        let supply = rooms.isEmpty ? "Even an empty server has at most" : "The best available server has room for only"
         return (
             """
-            The virtual machine needs \(needs.memory) of memory and \(needs.virtualCPUs) virtual CPUs. The best available server has room \
-            for only \(room.memory) MiB and \(room.virtualCPUs) virtual CPUs.
+            The virtual machine needs \(needs.memory) of memory and \(needs.virtualCPUs) virtual CPUs. \(supply) \(room.memory) MiB and \
+            \(room.virtualCPUs) virtual CPUs.
             """,
             "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
         )

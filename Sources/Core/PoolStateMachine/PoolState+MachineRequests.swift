@@ -127,7 +127,8 @@ extension PoolState {
         }
         // An obstacle of the source does not hinder a migration. The source is often in maintenance, and must stay so.
         let others = decision.verdicts.filter { $0.server != machine.placement?.server }
-        let wanted = others.filter { $0.server == target }
+        // Nothing can make a server without the role suitable.
+        let wanted = others.filter { $0.server == target && $0.finding != .refused(.withoutRole) }
         return PlacementDecision(chosen: nil, verdicts: wanted.isEmpty ? others : wanted).cure(for: machine.name, status: machine.status)
     }
 

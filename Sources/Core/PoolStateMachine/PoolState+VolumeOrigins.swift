@@ -70,8 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). It can be copied to another \
-                    \(original.kind.noun).
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). It can be copied to \
+                    \(original.kind == .iso ? "another ISO file" : "a disk").
                     """)
         }
         let wanted = size ?? original.size

@@ -43,7 +43,12 @@ package struct ServerSetup: Sendable {
         for path in storageRoots ?? [] where !AgentConfiguration.isStorageRoot(path) {
             throw .invalid(
                 cause: "\(path.prefix(80)) cannot be a storage root.",
-                cure: "Set --storage-root to a path that begins with a slash and does not end with one, such as /OVS/main.")
+                cure:
+                    """
+                    Set --storage-root to a plain absolute path, such as /OVS/main. Leave out `.`, `..`, double slashes and a trailing \
+                    slash.
+                    """
+            )
         }
         self.storageRoots = storageRoots
         self.hardware = hardware

@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. Check whether `ovm storage ls` lists \(root.path). If not, \
-                delete the file and try again. If it does, get the repository's UUID from `ovm storage show REPOSITORY`. Then replace the \
-                file's content with {"identity": "UUID"}.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. Run `ovm storage ls`. If \(root.path) is not listed, delete the \
+                file and try again. If \(root.path) is listed, replace the file's content with {"identity": "UUID"}, using the UUID from \
+                `ovm storage show REPOSITORY`.
                 """)
         }
         return identity

@@ -125,7 +125,7 @@ struct ConfigurationParser {
             return ConfigurationValue(.number(value), at: position)
         case .kept: return ConfigurationValue(.numeral(literal), at: position)
         case .malformed:
-            let unit = literal.drop { $0.isASCII && $0.isNumber }.lowercased()
+            let unit = literal.drop { $0.isNumber || $0 == "." }.lowercased()
             let hasUnit = ["k", "m", "g", "t"].contains { [$0, "\($0)b", "\($0)ib"].contains(unit) }
             throw refusal(
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",

@@ -8,7 +8,7 @@ extension ClientError {
         case .problem(let problem):
             ![.noMaster, .notReady, .outcomeUnknown, .tooMany, .storageUnavailable, .unauthenticated].contains(problem.kind)
         case .badRequest: true
-        case .unreachable, .outcomeUnknown, .badAnswer, .cancelled, .taskFailed: false
+        case .unreachable, .outcomeUnknown, .taskOutOfReach, .badAnswer, .cancelled, .taskFailed: false
         }
     }
 

@@ -35,7 +35,7 @@ extension PoolAPI {
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
-                Int(seconds), "setting `voterReplacementSeconds`", PoolLimits.voterReplacementSeconds,
+                Int(seconds), "delay for replacing an unreachable voting server", PoolLimits.voterReplacementSeconds,
                 unit: "s")
         }
         let change = PoolSettingsChange(

@@ -13,7 +13,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
 
             A virtual machine with local disks cannot migrate. If its disks are outside the pool's repositories, you can move it by hand. \
-            Stop it, and copy the disks to the same paths on another server. Then set --preferred to that server, and start the machine.
+            Stop it, and copy the disks to the same paths on another server. Take care not to overwrite any files there. Then set \
+            --preferred to that server, and start the machine.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).

@@ -116,8 +116,8 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With a template, the --disk options set the sizes of the copied disks, in order. If you give more --disk options than the \
-                template has disks, the extra ones add disks.
+                With a template, the sizes apply to the copied disks, in order. Extra sizes add new disks. List the sizes before any disk \
+                names.
                 """,
             valueName: "size"),
         completion: .diskNames)
