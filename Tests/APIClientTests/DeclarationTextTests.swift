@@ -26,8 +26,8 @@ struct DeclarationTextTests {
         #expect(
             text == """
                 Server charlie has been silent since 2011-06-30 08:05:09Z.
-                If you declare the server dead, these virtual machines can start on other servers: db01, web01.
-                The pool then starts the ones that were running.
+                If you declare the server dead, the pool treats these virtual machines as powered off: db01, web01.
+                The pool then tries to restart those that were running, unless their `autostart` setting is off.
                 If server charlie is still on, a virtual machine could run on two servers at once and corrupt its disks.
 
                 """)
@@ -40,7 +40,8 @@ struct DeclarationTextTests {
         #expect(DeclarationText.facts(about: Self.server(), lastSign: nil).hasPrefix("The time of the last contact"))
         #expect(
             text == """
-                Server charlie is probably still running, because its agent has contacted the pool. See `ovm server show charlie`.
+                The agent of server charlie has tried to reconnect, so the server is probably still running. \
+                See `ovm server show charlie`.
                 The pool has no virtual machines on server charlie.
 
                 """)

@@ -16,8 +16,8 @@ struct ExplanationTextTests {
         #expect(Self.check(chosen: "beta") == "web01 can migrate from alpha to beta while it runs.")
         #expect(
             Self.check(chosen: "beta", isLive: false)
-                == "web01 can migrate from alpha to beta. It will be paused for the whole migration.")
-        #expect(Self.check(chosen: nil) == "web01 cannot migrate, because no other server can run it.")
+                == "web01 can migrate from alpha to beta, but the guest would be paused for the whole migration.")
+        #expect(Self.check(chosen: nil) == "web01 cannot migrate, for the reasons in the table.")
         #expect(Self.check(chosen: "beta", obstacle: "It is Unknown.") == "web01 cannot migrate now. It is Unknown.")
     }
 
@@ -43,7 +43,7 @@ struct ExplanationTextTests {
                 of: MigrationCheckDocument(machine: "web01", from: "alpha", chosen: target, isLive: true, obstacle: nil, servers: servers))
         }
 
-        #expect(warnings(to: "beta") == ["Warning for web01: server beta does not satisfy the soft rule \"apart\"."])
+        #expect(warnings(to: "beta") == ["Warning for the migration of web01: beta does not satisfy the soft rule \"apart\"."])
         #expect(warnings(to: "gamma").isEmpty)
     }
 

@@ -27,7 +27,8 @@ struct ServerTextTests {
         let maintenance = ServerText.maintenance(of: silent).text(in: TextStyle())
 
         #expect(ServerText.properties(of: silent).text(in: TextStyle()).contains(#/to do +Start its agent./#))
-        #expect(maintenance.contains("it is unreachable") && maintenance.contains("Start its agent.") && !maintenance.contains("FITS"))
+        #expect(maintenance.contains("the server is unreachable") && maintenance.contains("Start its agent."))
+        #expect(!maintenance.contains("FITS"))
     }
 
     @Test("a pool of fewer than three servers gets a warning")

@@ -34,7 +34,7 @@ struct CoreDumpTests {
         try scene.finish("destroy") { $0.domains = [] }
 
         #expect(during.placement?.end == MachineEnd(reason: .crashed, isTooSoon: false))
-        #expect(during.status == .rebooting && during.cause.contains("Its memory is being dumped on server alpha"))
+        #expect(during.status == .rebooting && during.cause.contains("Server alpha is dumping the guest's memory"))
         #expect(dumped.placement?.end?.dump == .made(path: "/dump/web01.core"))
         #expect(
             try scene.machine(machine).cause.contains("The guest crashed. The guest's memory was dumped to /dump/web01.core on its server.")
@@ -71,7 +71,7 @@ struct CoreDumpTests {
         scene.answerListings()
 
         #expect(before.isEmpty)
-        #expect(try scene.machine(machine).cause.contains("The dump was not complete after 70 s, and was stopped."))
+        #expect(try scene.machine(machine).cause.contains("The dump exceeded the time limit of 70 s."))
         #expect(scene.core.state.events.events.filter { $0.kind.hasPrefix("vm-core-dump") }.count == 1)
     }
 

@@ -104,7 +104,7 @@ struct DigestTests {
 
         #expect(afterOne == [])
         #expect(scene.halts.count == 1)
-        #expect(scene.halts.first?.contains("majority of the voting servers (2, 3)") == true)
+        #expect(scene.halts.first?.contains("than most voting servers (2, 3)") == true)
     }
 
     @Test("a server with the state of the majority continues although the master's state differs, and logs that")
@@ -117,7 +117,7 @@ struct DigestTests {
         Self.follow(upTo: 1_000, in: &scene)
 
         #expect(scene.halts == [])
-        #expect(notices(scene).filter { $0.contains("server 2 differs") }.count == 1)
+        #expect(notices(scene).filter { $0.contains("Server 2 and this server have different pool data") }.count == 1)
     }
 
     @Test("a follower whose state differs from the master's halts if no majority decides in time")

@@ -158,7 +158,7 @@ struct PeerTests {
         #expect(lists(scene).last == [try Self.peer(2)])
     }
 
-    @Test("a server that has known no leader for 5 minutes reports that once, with the commands that help")
+    @Test("a server that has known no leader for 5 minutes reports that once, and names the instructions")
     func reportsIsolation() throws {
         let configuration = RaftConfiguration(voters: [ServerID(1), ServerID(2)])
         var scene = try Self.serving(then: { [.command($0), .configuration(configuration)] })
@@ -175,7 +175,7 @@ struct PeerTests {
 
         #expect(early == [])
         #expect(reports().count == 1)
-        #expect(reports().first?.contains("`ovm server remove alpha`") == true)
+        #expect(reports().first?.contains("\"A server was down for a long time\" in Deploy/README.md") == true)
     }
 
     @Test("an agent connects to a server whose removal is stored but not committed, while that server has a vote")

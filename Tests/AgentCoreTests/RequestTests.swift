@@ -18,7 +18,7 @@ struct RequestTests {
         }
 
         let answers = scene.effects.compactMap { if case .answerWrite(_, let answer) = $0 { answer } else { nil } }
-        #expect(answers == [.notTaken(cause: "no Server Pool Master was found in time")])
+        #expect(answers == [.notTaken(cause: "the agent could not find a Server Pool Master in time")])
     }
 
     @Test("a refused command is answered with the cause, and with what to do")

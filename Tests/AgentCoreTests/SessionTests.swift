@@ -77,7 +77,7 @@ struct SessionTests {
 
         #expect(scene.core.isHalted)
         #expect(scene.halts.count == 1)
-        #expect(scene.halts.first?.contains("has connected to the pool, so this agent stops") == true)
+        #expect(scene.halts.first?.contains("This agent is stopping, because another agent has connected to the pool") == true)
         #expect(scene.halts.first?.contains("Switch the copy off") == true)
         #expect(scene.takeOperations().isEmpty)
         #expect(scene.core.state.servers[ServerID(1)]?.session == SessionNumber(2))

@@ -139,6 +139,6 @@ struct StrayTests {
         let abandoned = try scene.machine(machine)
         #expect(abandoned.placement == nil)
         #expect(abandoned.status == .error)
-        #expect(abandoned.cause.contains("not started") && abandoned.cause.contains("domain 7"))
+        #expect(abandoned.cause.contains("did not start the machine") && abandoned.cause.contains("domain 7"))
     }
 }

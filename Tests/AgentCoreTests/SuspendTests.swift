@@ -89,7 +89,7 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .error)
-        #expect(found.cause == "After a failed suspend or migration, the guest no longer runs. It does not.")
+        #expect(found.cause == "A suspend or migration failed, and afterwards the guest could not be made to run again. It does not.")
     }
 
     @Test("the next run of the agent repeats a suspend that was interrupted, and completes it")

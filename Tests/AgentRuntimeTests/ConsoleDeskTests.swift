@@ -203,7 +203,7 @@ struct ConsoleDeskTests {
             while let more = try await slow.read() { bytes += more }
 
             let text = String(decoding: bytes, as: UTF8.self)
-            let lost = try #require(text.firstMatch(of: /\[ovm: ([0-9]+) bytes are missing here/)?.1)
+            let lost = try #require(text.firstMatch(of: /\[ovm: ([0-9]+) bytes of output were skipped here/)?.1)
             #expect(Int(lost).map { $0 + text.count(where: { $0 == "Z" }) } == pieces * piece.count, "\(text.prefix(100))")
             #expect(bytes.count <= ConsoleLimits.bufferBytes + 200)
         }

@@ -117,7 +117,7 @@ struct PoolReplayTests {
         let damaged = PoolReplay(past: past, decoder: FakeDecoder(states: []))
         let foreign = PoolReplay(past: past, decoder: FakeDecoder(states: await past.states.map { _ in PoolState() }))
 
-        let message = "This server's saved copy of the pool's state is damaged, or was written by a newer agent."
+        let message = "The stored history is damaged, or was written by a newer agent."
         #expect(await refusal(damaged, from: 5, through: 6) == .unreadable(message: message))
         guard case .unreadable = await refusal(foreign, from: 5, through: 6) else {
             Issue.record("a state with another index was accepted")

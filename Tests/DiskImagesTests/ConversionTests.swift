@@ -83,7 +83,7 @@ struct ConversionTests {
         let task = Task { await refusal { () throws(VolumeError) in try await tool.convert(member, of: image, to: draft) { _ in } } }
         task.cancel()
 
-        #expect(await task.value?.hasPrefix("The operation was cancelled.") == true)
+        #expect(await task.value?.hasPrefix("The task was cancelled.") == true)
         #expect(!workshop.exists("draft"))
     }
 

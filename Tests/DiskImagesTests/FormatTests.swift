@@ -77,7 +77,7 @@ struct FormatTests {
         let sound = try workshop.read("plain.qcow2")
 
         for (offset, value, message) in [
-            (35, 2, "is encrypted"), (79, 2, "is marked as damaged"), (78, 1, "uses features of qcow2 that are not supported"),
+            (35, 2, "is encrypted"), (79, 2, "is marked as damaged"), (78, 1, "uses qcow2 features that ovm does not support"),
             (24, 0x10, "claims to be a disk of 1048576 TiB. The limit is 1024 TiB"), (7, 1, "has version 1 of the qcow format"),
         ] as [(Int, UInt8, String)] {
             var bytes = sound
@@ -111,8 +111,11 @@ struct FormatTests {
             (Array("PK".utf8) + [3, 4], "is a ZIP file. Unpack it with `unzip"),
             ([UInt8](repeating: 0, count: 0x8001) + Array("CD001".utf8), "is an ISO file. Upload it with `ovm iso upload`"),
             ([UInt8](repeating: 0, count: 0x40) + [0x7F, 0x10, 0xDA, 0xBE], "is a disk image of VirtualBox (VDI). Convert it"),
-            (Array("<!DOCTYPE html>".utf8), "is not a disk image. Its size is not a multiple of 512 bytes. Upload"),
-            ([], "is not a disk image"),
+            (
+                Array("<!DOCTYPE html>".utf8),
+                "is not a valid disk image. The format is unknown, and the size is not a multiple of 512 bytes. Upload"
+            ),
+            ([], "is not a valid disk image"),
         ] as [([UInt8], String)])
     func advises(bytes: [UInt8], message: String) async {
         let text = await refusal { () throws(VolumeError) in _ = try PackageReader.contents(of: ForeignBytes(bytes)) }

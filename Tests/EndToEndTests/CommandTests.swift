@@ -272,7 +272,7 @@ struct CommandTests {
 
         #expect(shown.contains("one") && shown.contains("two"), "\(shown)")
         #expect(kindless.status == 2, "\(kindless.errors)")
-        #expect(changed == "Rule \"apart\" is changed.\n")
+        #expect(changed == "Rule \"apart\" was changed.\n")
         #expect(left == "three: removed from apart\n" && machine == "one: memory 96 MiB, removed from apart\n", "\(left)\(machine)")
         #expect(unknown.isOneSentenceOfEach && unknown.errors.contains("Did you mean \"apart\"?"), "\(unknown.errors)")
         #expect(unknown.errors.contains("`ovm rule add aprat --anti-affinity --vm one,OTHER`"), "\(unknown.errors)")
@@ -347,7 +347,7 @@ struct CommandTests {
         let indexes = events.split(separator: "\n").compactMap { $0.split(separator: " ").first.flatMap { Int($0) } }
         #expect(!indexes.isEmpty && indexes == indexes.sorted() && indexes.allSatisfy { $0 > 3 })
         #expect(try output("pool show --at 0s").contains("late"))
-        #expect(try ovm("pool show --at 2011-06-30T08:00:00Z").errors.contains("no event before that time"))
+        #expect(try ovm("pool show --at 2011-06-30T08:00:00Z").errors.contains("history does not go back to the time that you entered"))
         #expect(try ovm("pool diff 9..3").status != 0)
         #expect(try ovm("pool show --at 99999999").status == 1)
     }

@@ -43,7 +43,8 @@ struct ExitStatusTests {
         try await port.close()
 
         #expect(write.status == 4, "\(write.status) \(write.errors)")
-        #expect(saysUnknown(write) && write.errors.contains("Task 7 was started"), "\(write.errors)")
+        #expect(write.errors.contains("Task 7 was started, but its result is unknown"), "\(write.errors)")
+        #expect(write.errors.contains("`ovm task show 7`") && !write.errors.contains("fail") && write.output.isEmpty, "\(write.errors)")
     }
 
     private static let task =

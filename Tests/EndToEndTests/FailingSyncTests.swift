@@ -28,7 +28,7 @@ struct FailingSyncTests {
 
         #expect([3, 4].contains(refused.status), "\(refused.output)\(refused.errors)")
         #expect(ended.isOneSentenceOfEach, "\(ended.errors)")
-        #expect(ended.errors.contains("The disk refused a write to the pool database"), "\(ended.errors)")
+        #expect(ended.errors.contains("This server could not write to the pool database"), "\(ended.errors)")
         #expect(ended.errors.contains("Check the disk, then restart the agent"), "\(ended.errors)")
         // The agent also stays down after the disk has recovered, because the page cache may still hold data that was never written.
         for outcome in [again, better] {

@@ -103,8 +103,8 @@ struct JoinRefusalTests {
 
         #expect(outcome.status != 0 && !outcome.errors.contains("systemctl start"), "\(outcome.errors)")
         #expect(
-            outcome.errors.contains("did not present the certificate") && outcome.errors.contains("pool token create"), "\(outcome.errors)"
-        )
+            outcome.errors.contains("certificate authority does not match the join token") && outcome.errors.contains("pool token create"),
+            "\(outcome.errors)")
         #expect(!served.isThere("bravo"))
         #expect(try !scene.run("server", "ls", "-o", "json", "--pool", pool).output.contains("bravo"))
     }

@@ -50,7 +50,9 @@ struct LostMajorityTests {
             #expect(reading.errors.hasPrefix(note) && reading.errors.hasSuffix(" old.\n"), "\(line): \(reading.errors)")
             #expect(reading.errors.split(separator: "\n").count == 1, "\(line): \(reading.errors)")
         }
-        #expect(check.status == 1 && check.output.contains("no other server can run it") && check.errors.hasPrefix(note), "\(check)")
+        #expect(
+            check.status == 1 && check.output.contains("cannot migrate, for the reasons in the table") && check.errors.hasPrefix(note),
+            "\(check)")
         #expect(lost.output.contains("Unknown") && !lost.output.contains("declare-dead"), "\(lost)")
         let statuses = servers.output.split(separator: "\n").map { $0.split(separator: " ").prefix(2).joined(separator: " ") }
         #expect(statuses == pool.file.servers.map { "\($0.name) \($0.name == left ? "active" : "unreachable")" }, "\(servers)")

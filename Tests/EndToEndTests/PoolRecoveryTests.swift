@@ -32,7 +32,8 @@ struct PoolRecoveryTests {
         #expect(running.isOneSentenceOfEach && running.errors.contains("An agent already uses the data directory"), "\(running)")
         #expect(answered.isOneSentenceOfEach && answered.errors.contains("Server bravo still answers at"), "\(answered)")
         for outcome in unconfirmed {
-            #expect(outcome.status == 1 && outcome.errors.contains("other servers (bravo, charlie) had will be lost"), "\(outcome)")
+            let loss = "Changes that are stored only on the other servers (bravo, charlie) will be lost"
+            #expect(outcome.status == 1 && outcome.errors.contains(loss), "\(outcome)")
             #expect(outcome.errors.hasSuffix("repeat the command with `--yes demo`.\n"), "\(outcome)")
         }
         #expect(try ovm("vm ls -o name").output == machines)

@@ -31,7 +31,8 @@ struct ProcessorTests {
         let checked = try scene.run(join + ["--dry-run", "--token-file", secret])
         let joined = try scene.run(join, input: "\(token)\n")
 
-        let warning = "warning: If a virtual machine was started on alpha, it cannot migrate live to bravo, whose CPUs lack rtm, avx512f, "
+        let warning =
+            "warning: Virtual machines that start on alpha cannot migrate live to bravo. The CPUs of bravo lack rtm, avx512f, "
         for outcome in [checked, joined] {
             #expect(outcome.status == 0, "\(outcome.errors)")
             #expect(outcome.errors.hasPrefix(warning) && outcome.errors.hasSuffix(".\n"), "\(outcome.errors)")
@@ -42,7 +43,7 @@ struct ProcessorTests {
         _ = try scene.start("agent", "run", "--data", bravo, "--log-level", "error")
         try scene.eventually("bravo's CPUs") { try scene.run("server", "show", "bravo", "--pool", pool).output.contains(features) }
         let shown = try scene.run("server", "show", "alpha", "--pool", pool).output
-        #expect(shown.contains("to bravo: its CPUs lack rtm, avx512f"), "\(shown)")
+        #expect(shown.contains("to bravo: the CPUs of bravo lack rtm, avx512f"), "\(shown)")
         #expect(shown.contains("16, 1 socket of 8 cores of 2 threads, 1 NUMA node"), "\(shown)")
         let listed = try scene.run("server", "ls", "-o", "wide", "--pool", pool).output
         #expect(listed.contains("CPU") && listed.contains("Older"), "\(listed)")

@@ -146,7 +146,7 @@ struct StorageCommandTests {
         }
 
         #expect(trial.contains(#/running_pool\/12_erp +vm +erp +new/#) && !before.split(separator: "\n").contains("erp"), "\(trial)")
-        #expect(trial.contains("running_pool/13_out cannot be adopted. It is a link"), "\(trial)")
+        #expect(trial.contains("running_pool/13_out cannot be adopted. It is a symbolic link"), "\(trial)")
         #expect(adopted.contains("4 adopted, 0 in the pool already, 1 left out."), "\(adopted)")
         #expect(again.contains("0 adopted, 4 in the pool already, 1 left out."), "\(again)")
         #expect(started.status == 0, "\(started.errors)")

@@ -190,7 +190,7 @@ struct IdentityProviderTests {
             Issue.record("the description was accepted")
             return
         }
-        #expect(cause.contains("differs from `issuer`"))
+        #expect(cause.contains("does not match the setting `issuer`"))
     }
 
     @Test("a device login waits for the person, then gives the identity")

@@ -33,10 +33,10 @@ struct SignOnSettingsTests {
     @Test(
         "an error is named",
         arguments: [
-            ("[]", "not a JSON object"), (#"{"clientID": "ovm"}"#, "`issuer` is missing"),
+            ("[]", "does not contain a JSON object"), (#"{"clientID": "ovm"}"#, "`issuer` is missing"),
             (#"{"issuer": "https://a.org"}"#, "`clientID` is missing"),
             (#"{"issuer": "http://a.org", "clientID": "ovm"}"#, "`issuer` is not an HTTPS address"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "`cleintSecret` is unknown"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "`cleintSecret` is not the name of a setting"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "roles": {"it": "root"}}"#, "\"root\" is not a role"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "groups": {"it": "a b"}}"#, "\"a b\" is not a valid name"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "createsAccounts": "yes"}"#, "`createsAccounts` has the wrong type"),

@@ -183,7 +183,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let sender = await failure { try await scene.sending.network.openTransfer(there) }
             let receiver = await failure { try await scene.receiving.network.awaitTransfer(here) }
 
-            #expect(sender == "Server server2 aborted the transfer. The preparations for the migration were not complete within 0 s.")
+            #expect(sender == "Server server2 aborted the transfer. The agent was not ready to receive the machine within 0 s.")
             #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)
             #expect(await scene.receiving.awaitedTransfers == 0)
@@ -204,7 +204,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let calling = Task { await failure { try await network.openTransfer(there) } }
             try await eventually("no call") { await scene.receiving.waitingCalls == 1 }
             calling.cancel()
-            #expect(await calling.value == "The transfer was cancelled before it began.")
+            #expect(await calling.value == "The migration was cancelled.")
             try await eventually("the request stays") { await scene.receiving.waitingCalls == 0 }
 
             let other = scene.receiving.network
@@ -212,7 +212,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let waiting = Task { await failure { try await other.awaitTransfer(here) } }
             try await eventually("the receiver does not wait") { await scene.receiving.awaitedTransfers == 1 }
             waiting.cancel()
-            #expect(await waiting.value == "The transfer was cancelled before it began.")
+            #expect(await waiting.value == "The migration was cancelled.")
 
             let again = Task { await failure { try await other.awaitTransfer(here) } }
             try await eventually("the receiver does not wait") { await scene.receiving.awaitedTransfers == 1 }
@@ -426,7 +426,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let piece = [UInt8](repeating: 7, count: 256 * 1_024)
             var told: String?
             while told == nil { told = await failure { try await near.write(piece) } }
-            #expect(told == "Server server2 has accepted no migration data for 0 s.")
+            #expect(told == "Server server2 did not read any migration data for 0 s.")
             withExtendedLifetime(far) {}
 
             async let awaited = scene.receiving.network.awaitTransfer(try Scene.transfer(with: 1, machine: 8))

@@ -171,10 +171,12 @@ struct FilterTests {
         }
 
         #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("If the storage is not mounted"))
+        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("If the disk's file is in a storage folder that is not mounted"))
         #expect(cure(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
         #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
-        #expect(cure(.notPreferred, .lost).hasSuffix("Or let the pool try the other servers: `ovm vm set web --preferred \"\"`."))
+        #expect(
+            cure(.notPreferred, .lost).hasSuffix(
+                "clear the list of preferred servers, so that the pool may use any server: `ovm vm set web --preferred \"\"`."))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).contains("ovm storage add /srv"))
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).contains("--preferred SERVER"))
@@ -220,7 +222,7 @@ struct FilterTests {
         #expect(
             reasons == [
                 "gamma": "lacks CPU features that the machine may need (pse)",
-                "delta": "has B CPUs, but the guest needs the same CPU vendor as on server alpha",
+                "delta": "has CPUs from a different vendor (B) than server alpha",
             ])
     }
 

@@ -58,9 +58,9 @@ struct RuleTests {
         #expect(
             Self.refusals(decision) == [
                 "alpha":
-                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 (now on server beta)",
+                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
                 "gamma":
-                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 (now on server beta)",
+                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
             ])
     }
 
@@ -107,9 +107,8 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map { $0.breach(on: decision.verdicts[2].name) } == [
-                "does not satisfy the soft rule \"pair\", which asks for this virtual machine to run together with db01 "
-                    + "(now on server gamma)",
-                "does not satisfy the soft rule \"spread\", which asks for this virtual machine to stay apart from web01",
+                "the soft rule \"pair\". By that rule, the machine should run together with db01 on server gamma",
+                "the soft rule \"spread\", because alpha hosts web01",
             ])
     }
 
@@ -167,7 +166,7 @@ struct RuleTests {
         let decision = try Self.decide(rules, without: [2])
 
         #expect(decision.chosen == ServerID(1))
-        #expect(Self.refusals(decision) == ["beta": "left-out: is left out, to show what would happen without it"])
+        #expect(Self.refusals(decision) == ["beta": "left-out: is ignored, as you requested"])
     }
 
     @Test("a refusal names the server's state or facts first, then a rule, then missing resources")

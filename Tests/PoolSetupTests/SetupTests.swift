@@ -71,7 +71,11 @@ final class SetupTests {
 
         #expect(try AgentConfiguration(setup.directory).storageRoots == ["/OVS", "/srv/xen"])
         let refusal = #expect(throws: SetupError.self) { try self.setup(storageRoots: ["srv"]) }
-        #expect(refusal?.message == "srv cannot be a storage root. Set --storage-root to an absolute path without a trailing slash.")
+        #expect(
+            refusal?.message == """
+                srv cannot be a storage root. Set --storage-root to a plain absolute path, such as /OVS/main. \
+                Leave out `.`, `..`, double slashes and a trailing slash.
+                """)
     }
 
     @Test("a setup that made its first check before another one finished is refused, and changes nothing")

@@ -209,8 +209,8 @@ struct AutostartTests {
 
         #expect(
             obstacle == """
-                The virtual machine needs 7000 MiB of memory, but the largest server has only 2000 MiB. Make the virtual machine smaller: \
-                `ovm vm set large --memory 2000M`.
+                The virtual machine needs 7000 MiB of memory, but the largest server has only 2000 MiB for virtual machines. \
+                Make the virtual machine smaller: `ovm vm set large --memory 2000M`.
                 """)
     }
 
@@ -233,7 +233,7 @@ struct AutostartTests {
 
         #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")
-        #expect(order == "The virtual machine starts after the machines with start order 1.")
+        #expect(order == "This machine is waiting until the pool has tried to start the machines with start order 1.")
         #expect(servers == "The start is delayed briefly while the pool waits for server gamma to return.")
         #expect(started == "none")
     }

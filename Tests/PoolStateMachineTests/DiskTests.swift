@@ -58,7 +58,7 @@ struct DiskTests {
 
         expectRefused(refused, .noServerFits)
         #expect(Self.message(refused).contains("/OVS/a.img, because virtual machine one uses that disk"))
-        #expect(Self.message(refused).contains("`ovm vm stop one`."))
+        #expect(Self.message(refused).contains("stop one (`ovm vm stop one`)."))
         try scene.start(copy)
     }
 
@@ -154,7 +154,7 @@ struct DiskTests {
         #expect(Self.message(unknown).contains("ovm vm set web --preferred SERVER"))
         #expect(anywhere == [.diskElsewhere, nil, .diskElsewhere])
         expectRefused(several, .noServerFits)
-        #expect(Self.message(several).contains("the disk /OVS/a.img, which exists only on server beta"))
+        #expect(Self.message(several).contains("cannot use /OVS/a.img, because the pool treats it as a local disk of server beta"))
         #expect(scene.state.machines[machine]?.placement?.server == PoolScene.three)
         #expect(scene.state.inconsistency == nil)
     }

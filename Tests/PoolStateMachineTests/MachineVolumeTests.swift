@@ -97,7 +97,7 @@ struct MachineVolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(early, .noServerFits)
-        #expect(Self.message(early).contains("Server alpha cannot use the disk \"web\", because that disk is not complete yet"))
+        #expect(Self.message(early).contains("Server alpha cannot use the disk \"web\", because that disk is still being created"))
         #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
         try pool.scene.start(machine.id)
     }
@@ -115,7 +115,7 @@ struct MachineVolumeTests {
         pool.scene.report(Self.task(of: machine), .done(StorageFindings(size: Mebibytes(1_000))))
 
         #expect(machine.waitsForStart && pool.scene.state.awaitedStarts == [AwaitedStart.orderOfNew: [machine.id]])
-        #expect(outlook == .impossible && obstacle?.contains("starts when its disk \"web\" is complete") == true)
+        #expect(outlook == .impossible && obstacle?.contains("starts when its disk \"web\" is ready") == true)
         expectRefused(early, .noServerFits)
         #expect(pool.scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))
         _ = try pool.scene.task(pool.scene.apply(start, by: .master(PoolScene.one)))
@@ -143,8 +143,8 @@ struct MachineVolumeTests {
         expectRefused(refused, .noServerFits)
         #expect(
             Self.message(refused) == """
-                The virtual machine needs 9000 MiB of memory, but the largest server has only 8000 MiB. Use `--memory 8000M` or less. \
-                Or omit `--start` to create now without starting it.
+                The virtual machine needs 9000 MiB of memory, but the largest server has only 8000 MiB for virtual machines. \
+                Use `--memory 8000M`, or omit `--start` to create now without starting it.
                 """)
         let smaller = "Make the virtual machine smaller: `ovm vm set later --memory 8000M`."
         #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")

@@ -234,7 +234,7 @@ struct MigrationTests {
         pool.report(.received)
         let machine = try pool.machine
         #expect(machine.placement?.server == PoolScene.two && machine.migration == nil && pool.ended(pool.task) == .failed)
-        #expect(pool.scene.state.tasks[pool.task]?.cause.contains("the pool's control, as domain 9 on server alpha") == true)
+        #expect(pool.scene.state.tasks[pool.task]?.cause.contains("the pool's control (domain 9 on server alpha)") == true)
     }
 
     @Test("anti-affinity counts an incoming machine: another member neither migrates there nor starts there")

@@ -84,7 +84,7 @@ struct PoolViewTests {
         let root = try #require(view(pool, of: PoolScene.root).server(PoolScene.one))
 
         #expect(sara.strays.map(\.machine) == [pool.till] && root.strays.count == 2)
-        #expect(sara.obstacle == "Ask an administrator why server alpha cannot connect to the pool.")
+        #expect(sara.obstacle == "Server alpha cannot connect to the pool. The reason is shown only to administrators.")
         #expect(root.obstacle?.contains("probe") == true)
     }
 

@@ -105,7 +105,7 @@ struct RuleTests {
         try scene.start(machines[1])
 
         let placed = try #require(scene.state.events.events.last { $0.kind == "vm-placed" })
-        #expect(placed.text.hasSuffix(" the soft rule \"spread\", which asks for this virtual machine to stay apart from a."))
+        #expect(placed.text.hasSuffix(" goes against the soft rule \"spread\", because alpha hosts a."))
     }
 
     @Test(

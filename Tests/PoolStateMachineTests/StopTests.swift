@@ -97,7 +97,7 @@ struct StopTests {
 
             #expect(silent?.state == .running && silent?.cause.contains("became unreachable during the stop") == true)
             #expect(silent?.cause.contains("ovm server declare-dead beta") == true)
-            #expect(scene.state.tasks[task]?.cause == "Server beta is carrying out the requested stop.")
+            #expect(scene.state.tasks[task]?.cause == "Server beta is reachable again, so the task continues.")
         }
     }
 

@@ -88,7 +88,7 @@ struct StrayTests {
         let ended = try #require(scene.state.machines[machine])
         #expect(ended.placement == nil)
         #expect(ended.status == .error)
-        #expect(ended.cause.contains("not restarted") && ended.cause.contains("beta"))
+        #expect(ended.cause.contains("did not restart the machine") && ended.cause.contains("beta"))
     }
 
     @Test("an unmanaged domain stays listed while its server is lost or its agent restarts, until a new report or a new boot")

@@ -146,7 +146,7 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
-        #expect(machine.cause.contains("Server beta was supposed to delete it, but is unreachable"))
+        #expect(machine.cause.contains("Server beta is unreachable, so it cannot delete the memory image"))
     }
 
     /// The requests that can replace a task that waits for a stopped agent.
@@ -187,7 +187,7 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
-        #expect(machine.cause.contains("Server beta was supposed to delete it, but was removed from the pool"))
+        #expect(machine.cause.contains("Server beta was removed from the pool before it could delete the memory image"))
         #expect(pool.scene.state.inconsistency == nil)
     }
 

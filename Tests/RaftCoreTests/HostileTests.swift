@@ -124,7 +124,7 @@ struct HostileTests {
         let lastIndex = follower.lastIndex
         let good = follower.hear(part(9, [1]), term: 1, from: 2)
 
-        #expect(damaged.notices == ["Server 2 sent a snapshot that this server cannot use. It is damaged."])
+        #expect(damaged.notices == ["Server 2 sent unusable pool data. It is damaged."])
         #expect(damaged.writes.isEmpty)
         #expect(far.notices.count == 1 && far.writes.isEmpty)
         #expect(lastIndex == index(1))

@@ -22,7 +22,8 @@ struct LostEntryTests {
         let effects = leader.hear(.heartbeatAnswer(round: 2, lastIndex: index(2)), term: 2, from: 2, at: instant(1_121))
 
         #expect(effects.bodies(to: 2) == [.entriesLost(matchIndex: index(3))])
-        let loss = "Server 2 has lost pool data. It had stored the pool's log up to entry 3, but its log is now shorter."
+        let loss =
+            "Server 2 has lost pool data. The server had stored the pool's log up to entry 3, but the last entries are now missing."
         #expect(effects.notices == [loss])
         #expect(leader.lastConfirmedRound == 0)
     }

@@ -203,6 +203,6 @@ struct PastTests {
 
         let refused = await refusal { () throws(PastError) in _ = try await storage.pastBeginning(before: LogIndex(8)) }
 
-        #expect(refused == .failed(.cannotOpen(path: folder.database, reason: "The agent is shutting down.")))
+        #expect(refused == .failed(.cannotOpen(path: folder.database, reason: "The cause is that the agent is stopping.")))
     }
 }

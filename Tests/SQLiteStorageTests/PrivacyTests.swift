@@ -64,7 +64,7 @@ struct PrivacyTests {
         let folder = try TemporaryFolder()
         try Data("remains".utf8).write(to: URL(fileURLWithPath: folder.path + "/" + name))
 
-        let reason = "Its files are left over from an earlier pool. Move \(folder.database)* to another folder."
+        let reason = "Files of an earlier pool are in the way. Move \(folder.database)* out of the data directory, then try again."
         #expect(refusal { try folder.create() } == .cannotOpen(path: folder.database, reason: reason))
         #expect(FileManager.default.contents(atPath: folder.path + "/" + name) == Data("remains".utf8))
     }

@@ -121,7 +121,8 @@ struct AgentConfigurationTests {
 
             #expect(
                 broken == .badConfiguration(path: directory.configurationFile, reason: "it has a syntax error or a number out of range"))
-            #expect(long == .refused(operation: "read", path: directory.configurationFile, reason: "it has more than 1048576 bytes"))
+            #expect(
+                long == .refused(operation: "read", path: directory.configurationFile, reason: "the file is larger than 1048576 bytes"))
         }
     }
 }

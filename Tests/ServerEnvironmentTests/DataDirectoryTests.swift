@@ -144,7 +144,7 @@ struct DataDirectoryTests {
             #expect(errors[0]?.message.hasPrefix("Other users can access \(paths[0]) (mode 640)") == true)
             #expect(errors[1] == .system(operation: "read", path: paths[1], code: ELOOP))
             #expect(errors[2] == .refused(operation: "read", path: paths[2], reason: "it is not a file"))
-            #expect(errors[3] == .refused(operation: "read", path: paths[3], reason: "it has more than 2 bytes"))
+            #expect(errors[3] == .refused(operation: "read", path: paths[3], reason: "the file is larger than 2 bytes"))
         }
     }
 

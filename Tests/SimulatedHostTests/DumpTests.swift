@@ -33,7 +33,7 @@ import Testing
         _ = scene.begin(.destroy(domain: running))
         let told = scene.elapse(1_000)
 
-        let cause = "The machine's domain (ID 1) is not in the state `crashed` or `shutdown`."
+        let cause = "A dump needs a domain that has crashed or shut down, but domain 1 has done neither."
         #expect(refused == .failed(cause: cause))
         #expect(told.contains(.completed(dump, .failed(cause: "Domain 1 does not exist."))))
         #expect(!told.events.contains { $0.contains("dumped") })

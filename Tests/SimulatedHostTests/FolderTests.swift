@@ -57,7 +57,8 @@ struct FolderTests {
         let error = await ServedHost.start(folder).outcome()
 
         #expect(error == .socketPathTooLong(path: folder.socket))
-        #expect(error?.message.contains("has 140 bytes, but the limit is 100. Choose a shorter data directory") == true)
+        let expected = "has 140 bytes, but the limit is 100. Use --data to choose a data directory with a shorter path"
+        #expect(error?.message.contains(expected) == true)
     }
 
     @Test("the socket file of an ended process is replaced")

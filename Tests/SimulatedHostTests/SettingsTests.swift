@@ -56,7 +56,7 @@ struct SettingsTests {
                 #"{"cards":[{"name":"eth0","kilobitsPerSecond":0}],"bridges":[]}"#,
                 "`kilobitsPerSecond` of the card eth0 must be 1 to 1000000000000"
             ),
-            (#"{"cards":[]}"#, "the bridge xenbr0 uses a card that is missing from `cards`"),
+            (#"{"cards":[]}"#, "the bridge xenbr0 uses a network card that is not listed in `cards`"),
             (#"{"bridges":[{"name":"a","cards":[]},{"name":"a","cards":[]}]}"#, "`bridges` has the same name twice"),
             (#"{"bridges":[{"name":"","cards":[]}]}"#, "each name in `bridges` must be 1 to 1024 bytes long"),
             (
@@ -65,7 +65,7 @@ struct SettingsTests {
             ),
             (
                 #"{"storageRoots":[{"path":"/OVS","shared":true,"mebibytes":-1}]}"#,
-                "the size (key `mebibytes`) of the storage root /OVS must be 0 to 1073741824"
+                "the key `mebibytes` of the storage /OVS must be from 0 to 1073741824"
             ),
             (#"{"domainTypes":["pv","pv"]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),
             (#"{"domainTypes":[]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),

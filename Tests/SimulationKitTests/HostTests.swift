@@ -76,7 +76,7 @@ import Testing
         scene.advance(milliseconds: 5_000)
 
         #expect(server.host.domainReports.map(\.state) == [.paused])
-        #expect(try scene.machine("vm0").cause.contains("The guest did not come up, because the agent was interrupted."))
+        #expect(try scene.machine("vm0").cause.contains("The start failed, because the agent stopped or lost its connection."))
         #expect(scene.report.counts.starts == 0)
         #expect(scene.report.violations == [])
     }

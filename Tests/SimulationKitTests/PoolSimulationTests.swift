@@ -145,7 +145,8 @@ import Testing
         let report = PoolSimulation(failing).run()
 
         #expect(report.violations.count == 1)
-        #expect(report.violations.first?.sentence.contains("The pool data on this server") == true, "\(report.violations)")
+        let finding = "has different pool data than most voting servers"
+        #expect(report.violations.first?.sentence.contains(finding) == true, "\(report.violations)")
     }
 
     @Test(

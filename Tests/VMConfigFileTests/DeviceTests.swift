@@ -99,10 +99,10 @@ struct DeviceTests {
             ("/a,,x y", "The virtual device \"x y\""),
             ("/a,,xvda,backendtype=blk", "The disk parameter `backendtype` cannot be \"blk\""),
             ("/a,,xvda,specification=x", "The disk parameter `specification` cannot be \"x\""),
-            ("/a,,xvda,target=/b", "The disk has a second target, \"/b\""),
-            ("/a,raw,xvda,format=vhd", "The disk has a second format, \"vhd\""),
-            ("vhd:/a,qcow,xvda", "The disk has a second format, \"qcow\""),
-            ("/a,,xvda,vdev=xvdb", "The disk has a second virtual device, \"xvdb\""),
+            ("/a,,xvda,target=/b", "This disk entry sets the target a second time, to \"/b\""),
+            ("/a,raw,xvda,format=vhd", "This disk entry sets the format a second time, to \"vhd\""),
+            ("vhd:/a,qcow,xvda", "This disk entry sets the format a second time, to \"qcow\""),
+            ("/a,,xvda,vdev=xvdb", "This disk entry sets the virtual device a second time, to \"xvdb\""),
             ("/a,,xvda\\\", \\\"x", "The virtual device \"xvda\"\""), ("/a\\nb,,xvda", "The disk's path contains a control character"),
         ])
     func refusedDisk(_ text: String, _ cause: String) {
@@ -127,7 +127,9 @@ struct DeviceTests {
     func refusedDictionary(_ line: String) {
         let message = refusal("name = 't'\n\(line)")
 
-        let cures = ["Use one word that begins with a letter.", "Write one value, without commas."]
+        let cures = [
+            "Use a name such as `vdev` or `access`.", "Use a name such as `bridge` or `mac`.", "Write one value, without commas.",
+        ]
         #expect(cures.contains { message?.contains($0) == true }, "\(message ?? "accepted")")
     }
 

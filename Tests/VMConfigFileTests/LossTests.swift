@@ -34,7 +34,7 @@ struct LossTests {
         let forPool = try configuration.converted(for: .pool)
 
         let repeated = "The key `OVM_os_type` is set again. This value replaces the one in line 2."
-        let lost = "xl cannot read the key `OVM_os_type`, so the converted file has the key only as a comment."
+        let lost = "xl cannot read the key `OVM_os_type`, so the key is commented out in the converted file."
         #expect(forPool.warnings == [ConfigurationWarning(line: 3, column: 3, message: repeated)])
         #expect(forXL.warnings == [ConfigurationWarning(line: 2, column: 1, message: lost)] + forPool.warnings)
         #expect(forXL.text.contains("\n# OVM_os_type = \"y\"\n") && forPool.text.contains("\nOVM_os_type = \"y\"\n"))
@@ -52,8 +52,8 @@ struct LossTests {
         #expect(
             forXL.warnings.first?.message
                 == """
-                The disk xvdb has the access mode w! (shared), which xl does not support. The converted file uses rw, which does not \
-                mark the disk as shared.
+                The disk xvdb has the access mode w! (shared), which xl does not support. The converted file uses rw, so the disk is \
+                no longer marked as shared.
                 """)
         #expect(!forXL.text.contains("!"))
     }
@@ -73,6 +73,6 @@ struct LossTests {
 
         let error = #expect(throws: DomainConfigurationError.self) { try configuration.converted(for: .pool) }
 
-        #expect(error?.message.hasPrefix("t.cfg:1:1: The configuration is too large to convert") == true)
+        #expect(error?.message.hasPrefix("t.cfg:1:1: This file would be too large after the conversion") == true)
     }
 }

@@ -136,7 +136,7 @@ struct OracleRepositoryTests {
             ),
             (
                 ["running_pool/20_a/vm.cfg": 9], ["running_pool/20_a/vm.cfg": "name = 'a'; disk = ['file:/OVS/running_pool/../x,xvda,w']"],
-                "running_pool/20_a/vm.cfg", "a uses /OVS/running_pool/../x, but the repository at"
+                "running_pool/20_a/vm.cfg", "a uses /OVS/running_pool/../x, but that file is missing from the repository at"
             ),
             (
                 ["running_pool/20_a/vm.cfg": 9],

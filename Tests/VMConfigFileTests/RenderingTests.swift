@@ -35,7 +35,7 @@ struct RenderingTests {
 
         #expect(
             warnings.map(\.message) == [
-                "The key `vncconsole` is only for xm, so xl ignores it.", "Xen ignores hap.", "Xen ignores pci.",
+                "The key `vncconsole` has no effect. Only the old tool xm used it.", "Xen ignores hap.", "Xen ignores pci.",
             ])
     }
 

@@ -59,7 +59,7 @@ struct SampleTests {
         #expect(
             configuration.warnings == [
                 ConfigurationWarning(
-                    line: 11, column: 1, message: "The key `vncconsole` is only for xm, so xl ignores it.",
+                    line: 11, column: 1, message: "The key `vncconsole` has no effect. Only the old tool xm used it.",
                     unusedKey: "vncconsole")
             ])
     }

@@ -98,13 +98,16 @@ struct SettingsTests {
         "an unusual value that is accepted gets a warning with its position",
         arguments: [
             ("wibble = 1", 2, 1, "The key `wibble` is unknown. Check the spelling."),
-            ("dhcp = 'on'", 2, 1, "The key `dhcp` is only for xm, so xl ignores it."),
+            ("dhcp = 'on'", 2, 1, "The key `dhcp` has no effect. Only the old tool xm used it."),
             ("pae = 7", 2, 7, "The key `pae` should be 0 or 1, not 7. Correct the value."),
             ("cpu_weight = 'x'", 2, 14, "The key `cpu_weight` should be a number from 1 to 65535, not \"x\". Correct the value."),
             ("vcpus = 010", 2, 9, "The number \"010\" has a leading zero, so it is octal and means 8."),
             ("vcpus = '010'", 2, 9, "The value of `vcpus` has a leading zero, so it is octal and means 8."),
             ("vnuma = None", 2, 1, "The key `vnuma` is ignored, because its value is None."),
-            ("pci = [ 'a' 'b' ]", 2, 13, "Two adjacent strings are joined. A comma may be missing between them."),
+            (
+                "pci = [ 'a' 'b' ]", 2, 13,
+                "Two strings have no comma between them, so ovm reads them as one string. Add a comma if you meant two."
+            ),
             (
                 "boot = 'xyz'", 2, 8,
                 "The boot order \"xyz\" is not valid. Write letters: c for disk, d for CD, n for network, a for floppy."

@@ -35,7 +35,7 @@ struct NewerBytesTests {
             return false
         } catch {
             guard case .newer(let cause) = error else { return false }
-            return cause.contains("this agent does not know")
+            return cause.contains("this version of ovm does not know")
         }
     }
 
@@ -58,7 +58,7 @@ struct NewerBytesTests {
             guard case .message(.newerEntries(readable, let cause)) = try PeerFrameCoding.decode(Self.append(entry)) else {
                 return #expect(Bool(false))
             }
-            #expect(cause.contains("this agent does not know"))
+            #expect(cause.contains("this version of ovm does not know"))
         }
     }
 

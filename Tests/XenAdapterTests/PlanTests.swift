@@ -58,7 +58,7 @@ struct PlanTests {
 
         let error = #expect(throws: XenRefusal.self) { try Scene.libxl(plan) }
 
-        #expect(error?.cause == "The key `cpus` selects none of the 4 CPUs of the chosen server.")
+        #expect(error?.cause == "The key `cpus` matches none of the server's 4 CPUs.")
     }
 
     @Test("a paravirtualized machine needs a kernel, a bootloader or pvgrub")

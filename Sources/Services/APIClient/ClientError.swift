@@ -43,8 +43,8 @@ package enum ClientError: Error, Hashable, Sendable {
                 + "If not, repeat the command."
         case .taskOutOfReach(let task):
             """
-            Task \(task) was started, but its result is unknown, because no Server Pool Master can be reached now. Wait a moment, then run \
-            `ovm task show \(task)`. Repeat the command only if the task has failed.
+            Task \(task) was started, but its result is unknown, because contact with the Server Pool Master was lost. Wait a moment, then \
+            run `ovm task show \(task)`. Repeat the command only if the task has ended without success.
             """
         case .problem(let problem):
             problem.commandLineDetail

@@ -73,7 +73,10 @@ struct PackageUseTests {
         } claim: { client, _ in
             let kept = try await client.deleteMachineWithDisks("web01").kept
 
-            #expect(kept == ["Disk \"data\" is used by db01.", "The pool does not manage /dev/sdb."])
+            #expect(
+                kept == [
+                    "Disk \"data\" was kept, because it is used by db01.", "/dev/sdb was kept, because the pool does not manage that file.",
+                ])
         }
     }
 

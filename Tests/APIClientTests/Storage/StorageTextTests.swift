@@ -70,7 +70,7 @@ struct StorageTextTests {
 
         #expect(found.files.map(\.file) == ["disks/old.img"] && found.missing == ["lost"])
         #expect(all.files.count == 2)
-        #expect(text.contains(#/OVS +disks\/old.img +4.7 GiB +4 KiB/#) && text.contains("1 file belongs to no known disk"), "\(text)")
+        #expect(text.contains(#/OVS +disks\/old.img +4.7 GiB +4 KiB/#) && text.contains("1 file is unknown to the pool"), "\(text)")
         #expect(text.contains("These disks or ISO files are missing from repository") && text.contains("\": lost."), "\(text)")
         #expect(clean.text(in: TextStyle()) == "No unknown files were found.\n")
     }

@@ -128,7 +128,7 @@ struct VolumeUploadTests {
 
             let error = await #expect(throws: ClientError.self) { try await upload.run { _ in } }
 
-            #expect(error?.message.hasSuffix("Repeat the command to continue.") == true, "\(error?.message ?? "")")
+            #expect(error?.message.hasSuffix("To continue the upload later, repeat the command.") == true, "\(error?.message ?? "")")
         }
     }
 

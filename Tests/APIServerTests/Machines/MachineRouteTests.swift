@@ -124,7 +124,7 @@ struct MachineRouteTests {
         #expect(original.isEmpty)
         #expect(copy.count == 2)
         #expect(copy.first?.hasPrefix("3: Virtual machine web01 already uses the MAC address 00:16:3e:00:00:01.") == true, "\(copy)")
-        #expect(copy.last?.hasPrefix("4: Virtual machine web01 already uses the disk /OVS/a.img,") == true, "\(copy)")
+        #expect(copy.last?.hasPrefix("4: Virtual machine web01 already uses the disk /OVS/a.img.") == true, "\(copy)")
     }
 
     @Test("an unknown name in a request's body is refused with a similar name")

@@ -35,7 +35,7 @@ struct SuspendRouteTests {
         #expect(resting.status == "Suspended" && resting.image == image && resting.operations == ["resume", "stop"])
         #expect(
             start.problem?.cure.hasSuffix(
-                "Resume it (`ovm vm resume web01`), or discard the saved memory (`ovm vm stop web01 --force`).") == true)
+                "Resume it (`ovm vm resume web01`), or discard the saved memory with a forced stop (`ovm vm stop web01 --force`).") == true)
         #expect(resuming.status == "Resuming" && resuming.image == image)
     }
 }

@@ -255,6 +255,6 @@ struct TokenAndJoinTests {
         let answer = try await scene.send("POST", "/v1/join", bytes: body, as: nil)
 
         #expect(answer.problem?.kind == .badRequest)
-        #expect(answer.problem?.detail.contains("signed with the wrong key") == true, "\(answer.text)")
+        #expect(answer.problem?.detail.contains("The signature of the signing request is invalid") == true, "\(answer.text)")
     }
 }

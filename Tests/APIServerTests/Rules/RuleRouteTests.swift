@@ -154,12 +154,7 @@ struct RuleRouteTests {
         #expect(
             explained.servers.map(\.brokenRules) == [
                 nil,
-                [
-                    BrokenRuleDocument(
-                        rule: "apart",
-                        message: "beta does not satisfy the soft rule \"apart\", which asks for this virtual machine to stay apart "
-                            + "from web01.")
-                ],
+                [BrokenRuleDocument(rule: "apart", message: "Choosing beta breaks the soft rule \"apart\", because beta hosts web01.")],
             ])
     }
 

@@ -88,7 +88,7 @@ struct ProcessorRouteTests {
         #expect(
             warnings == [
                 """
-                If a virtual machine was started on alpha, it cannot migrate live to gamma, whose CPUs lack fma, lzcnt, 3dnowpf, \
+                Virtual machines that start on alpha cannot migrate live to gamma. The CPUs of gamma lack fma, lzcnt, 3dnowpf, \
                 xsavec, xgetbv1, xsaves, tsc-adj, bmi1, avx2, bmi2, invpcid, rtm and 11 more features.
                 """
             ])
@@ -106,12 +106,12 @@ struct ProcessorRouteTests {
         #expect(
             other.warnings?.suffix(2) == [
                 """
-                If a virtual machine was started on beta, it cannot migrate live to gamma, \
-                whose CPUs are from another vendor (AuthenticAMD).
+                Virtual machines that start on beta cannot migrate live to gamma. \
+                The CPUs of gamma are from another vendor (AuthenticAMD).
                 """,
                 """
-                If a virtual machine was started on gamma, it cannot migrate live to beta, \
-                whose CPUs are from another vendor (GenuineIntel).
+                Virtual machines that start on gamma cannot migrate live to beta. \
+                The CPUs of beta are from another vendor (GenuineIntel).
                 """,
             ])
         #expect(other.warnings?.count == 4)

@@ -20,6 +20,6 @@ struct SlowDiskRouteTests {
 
         #expect(alpha.facts?.slowWriteMilliseconds == 600)
         #expect(beta.facts != nil && beta.facts?.slowWriteMilliseconds == nil)
-        #expect(last?.text.hasSuffix("The disk that holds the agent's data directory is slow. A write takes 600 ms.") == true)
+        #expect(last?.text.hasSuffix("Warning: a write to the agent's data directory takes 600 ms, which is slow.") == true)
     }
 }

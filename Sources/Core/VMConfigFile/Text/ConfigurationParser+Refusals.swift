@@ -21,7 +21,7 @@ extension ConfigurationParser {
     }
 
     /// Refuses a value that is a call, an attribute, a subscript or a name.
-    mutating func refuseCode() -> DomainConfigurationError {
+    mutating func refuseCode(isValue: Bool = true) -> DomainConfigurationError {
         let position = scanner.position
         if scanner.isAt("f") || scanner.isAt("F"), let quote = scanner.peek(1), quote == UInt8(ascii: "'") || quote == UInt8(ascii: "\"") {
             return refuse(code: "the formatted string f'...'", at: position)
@@ -32,6 +32,7 @@ extension ConfigurationParser {
         if scanner.isAt("(") { return refuse(code: "the call \(shown)(...)", at: position) }
         if scanner.isAt("[") { return refuse(code: "the expression \(shown)[...]", at: position) }
         if name.contains(".") {
+            guard isValue else { return refuse(code: "the expression \(shown)", at: position) }
             return refusal(at: position, cause: "The value \(shown) is not in quotes.", cure: "If it is text, put quotes around it.")
         }
         if name == "lambda" || name == "not" {
@@ -59,7 +60,7 @@ extension ConfigurationParser {
         case UInt8(ascii: "("), UInt8(ascii: "."), UInt8(ascii: "["):
             var code = self
             code.scanner = start
-            let refused = code.refuseCode()
+            let refused = code.refuseCode(isValue: false)
             return refusal(at: start.position, cause: refused.cause, cure: Self.statementCure)
         case UInt8(ascii: "="):
             return refusal(at: scanner.position, cause: "The key `\(shown)` is followed by \"==\".", cure: "Write only one \"=\".")
