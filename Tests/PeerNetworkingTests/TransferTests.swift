@@ -294,7 +294,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let (near, far) = try await scene.way()
             let (end, frame) = try await scene.answer(to: 1)
 
-            #expect(frame == .transferEnd(TransferFailure("The source server opened a second connection for this migration.")))
+            #expect(frame == .transferEnd(TransferFailure("The reason was a duplicate connection from the source server.")))
             try await eventually("the connection stays open") { end.isClosed }
             try await near.write([5])
             #expect(try await far.read() == [5])
@@ -305,7 +305,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             try await eventually("no call") { await scene.receiving.waitingCalls == 1 }
             #expect(
                 try await scene.answer(to: 1, machine: 8).frame
-                    == .transferEnd(TransferFailure("The source server opened a second connection for this migration.")))
+                    == .transferEnd(TransferFailure("The reason was a duplicate connection from the source server.")))
             #expect(await scene.receiving.waitingCalls == 1)
         }
     }

@@ -65,7 +65,7 @@ struct SettingsTests {
             ),
             (
                 #"{"storageRoots":[{"path":"/OVS","shared":true,"mebibytes":-1}]}"#,
-                "the key `mebibytes` of the storage /OVS must be from 0 to 1073741824"
+                "the value of `mebibytes` for /OVS must be from 0 to 1073741824"
             ),
             (#"{"domainTypes":["pv","pv"]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),
             (#"{"domainTypes":[]}"#, "`domainTypes` must list pv, pvh or hvm, each at most once"),

@@ -101,11 +101,11 @@ extension FactsDocument {
             }
             // One PiB is 2^30 MiB.
             guard (0...1_024 * 1_024 * 1_024).contains(root.mebibytes) else {
-                throw DocumentFault("the key `mebibytes` of the storage \(root.path) must be from 0 to 1073741824")
+                throw DocumentFault("the value of `mebibytes` for \(root.path) must be from 0 to 1073741824")
             }
             guard root.identity.map({ (1...SimulatedHostLimits.nameBytes).contains($0.utf8.count) }) ?? true else {
                 throw DocumentFault(
-                    "the key `identity` of the storage \(root.path) must be 1 to \(SimulatedHostLimits.nameBytes) bytes long")
+                    "the value of `identity` for \(root.path) must be 1 to \(SimulatedHostLimits.nameBytes) bytes long")
             }
             checked.append(
                 StorageRoot(path: root.path, isShared: root.shared, capacity: Mebibytes(root.mebibytes), identity: root.identity))

@@ -45,7 +45,11 @@ extension PeerNetwork: TransferPort {
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             throw TransferFailure(
-                "The pool's address for server \(peer.name) (\(peer.address)) is not in the form HOST:PORT. Report this as a bug in ovm.")
+                """
+                The pool has stored "\(peer.address)" as the address of server \(peer.name), but an address must have the form HOST:PORT. \
+                Report this as a bug in ovm.
+                """
+            )
         }
         guard board.sending < configuration.limits.transfers else {
             throw TransferFailure(
@@ -200,7 +204,7 @@ extension PeerNetwork: TransferPort {
             return refuse(id, stream, "The limit of \(configuration.limits.transfers) incoming migrations was reached.")
         }
         guard !others.contains(where: { $0.transfer == attempt && $0.server == server }) else {
-            return refuse(id, stream, "The source server opened a second connection for this migration.")
+            return refuse(id, stream, "The reason was a duplicate connection from the source server.")
         }
         if let awaited = board.awaited[attempt] {
             guard awaited.peer == server else { return refuse(id, stream, Self.notThePeer) }

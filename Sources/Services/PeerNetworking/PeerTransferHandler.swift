@@ -127,7 +127,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
             do {
                 take(try PeerFrameCoding.decode(bytes))
             } catch {
-                fail("\(other) sent an invalid message.")
+                fail("The migration data from \(lower(other)) is invalid.")
             }
         }
         return !isClosing

@@ -45,7 +45,7 @@ struct LogicalVolumes: Sendable {
         let reason = errors.split(separator: "\n").map { $0.drop { $0 == " " } }.filter { !$0.hasPrefix("WARNING") }.joined(separator: " ")
         let clause = reason.hasSuffix(".") ? String(reason.dropLast()) : reason
         let message = "LVM refused to \(action)\(clause.isEmpty ? " and gave no reason" : " (\(clause))")."
-        return .other("\(message) Check the volume group with `lvs` on the server, then try again.")
+        return .other("\(message) Check the volume group on the server with `vgs` and `lvs`, then try again.")
     }
 
     // MARK: Listing
