@@ -38,6 +38,21 @@ struct DeviceTests {
         #expect(scene.model.devices(of: 9) == [:])
     }
 
+    @Test("a domain that arrives by migration has the devices of its configuration")
+    func keepsThemInMigration() throws {
+        var scene = Scene()
+        let plain = try Scene.specification(1)
+        let specification = DomainSpecification(
+            ownership: plain.ownership, name: plain.name, uuid: plain.uuid, configuration: Self.text, requirements: plain.requirements)
+        let transfer = DomainTransfer(
+            machine: plain.ownership.machine, name: plain.name, epoch: plain.ownership.epoch, peer: ServerID(2), isLive: true,
+            bandwidth: nil, memory: plain.requirements.memory)
+
+        _ = scene.begin(.receiveDomain(specification, transfer))
+
+        #expect(scene.model.devices(of: 1).keys.sorted() == ["00:16:3e:00:00:01", "hdc", "xvda"])
+    }
+
     @Test("attaching an attached device and detaching a missing one succeed")
     func comesAndGoes() throws {
         var scene = Scene()

@@ -111,6 +111,7 @@ extension SimulatedHostModel {
         let domain = addDomain(
             name: specification.name.text, uuid: specification.uuid, memory: specification.requirements.memory,
             virtualCPUs: specification.requirements.virtualCPUs, specification, state: .paused, isBuilding: true)
+        domains[domain.number]?.devices = Self.devices(of: specification)
         return .finishReceiving(domain: domain.number)
     }
 
