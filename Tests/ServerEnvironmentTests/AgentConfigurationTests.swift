@@ -94,7 +94,9 @@ struct AgentConfigurationTests {
         for (key, value, reason) in cases {
             let error = try written { $0[key] = value }
 
-            #expect(error == "agent.json cannot be used, because \(reason). Correct the file, or restore only this file from a backup.", "\(key)")
+            #expect(
+                error == "agent.json cannot be used, because \(reason). Correct the file, or restore only this file from a backup.",
+                "\(key)")
         }
     }
 
