@@ -159,6 +159,23 @@ struct FilterTests {
         #expect(unmounted.cure(for: web).hasPrefix("Mount /OVS on a running server"))
     }
 
+    @Test("the advice for a migration is about the requested target, and never about the source")
+    func advisesForMigration() throws {
+        let web = try #require(VirtualMachineName("web"))
+        let refusals: [(String, PlacementRefusal)] = [
+            ("alpha", .inMaintenance), ("beta", .stopped), ("gamma", .bridgeMissing("xenbr1")), ("delta", .withoutRole),
+        ]
+        let verdicts = try refusals.enumerated().map { place, refused in
+            PlacementVerdict(server: ServerID(UInt64(place + 1)), name: try #require(ServerName(refused.0)), finding: .refused(refused.1))
+        }
+        let decision = PlacementDecision(chosen: nil, verdicts: verdicts)
+
+        #expect(decision.cure(for: web).contains("maintenance off alpha"))
+        #expect(decision.cure(for: web, source: ServerID(1)).hasPrefix("Start the agent on server beta"))
+        #expect(decision.cure(for: web, source: ServerID(1), target: ServerID(3)).hasPrefix("Create the bridge xenbr1 on server gamma"))
+        #expect(decision.cure(for: web, source: ServerID(1), target: ServerID(4)).hasPrefix("Start the agent on server beta"))
+    }
+
     @Test("the advice removes the obstacle that the refusal names")
     func advisesForEachReason() throws {
         let web = try #require(VirtualMachineName("web"))

@@ -70,6 +70,32 @@ def test_a_failure_stays_with_its_cause_until_it_is_dismissed(tab, pool):
     screen.check(isProvoked=True)
 
 
+def test_advice_if_no_server_fits(tab, pool):
+    pool.run("vm", "create", "--file", "-", text='name = "huge"\nmemory = 900000\n')
+    screen = tab()
+    page = screen.open("vms/huge?tab=placement")
+    expect(page.get_by_text("No server is suitable.")).to_have_text("No server is suitable. Make the virtual machine smaller.")
+    pool.run("vm", "delete", "huge", "--yes")
+    screen.check(isProvoked=True)
+
+
+def test_advice_names_buttons_instead_of_commands(tab):
+    page = tab().open("")
+    cases = {
+        "To start the machine, run `ovm vm start web01`.": "To start the machine, choose “Start”.",
+        "Stop the machine first: `ovm vm stop web01`.": "Stop the machine first.",
+        "There is no task 4. `ovm task ls` lists the tasks.": "There is no task 4.",
+        "Check whether the change was made, or send the request again with the same Idempotency-Key.":
+            "Check whether the change was made. If not, try again.",
+    }
+    shown = page.evaluate(
+        """async (texts) => {
+          const { withoutCommands } = await import(new URL("sentences.js", document.querySelector("script[type=module]").src));
+          return texts.map(withoutCommands);
+        }""", list(cases))
+    assert shown == list(cases.values())
+
+
 def test_the_end_of_a_session_keeps_the_page(browser, pool):
     pool.run("account", "create", "bert", "--role", "viewer", "--password", text=PASSWORD + "\n")
     context = browser.new_context(ignore_https_errors=True)

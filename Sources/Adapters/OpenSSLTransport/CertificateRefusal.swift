@@ -59,8 +59,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
         case .unknownServer(let identity):
             """
             The remote server claims ID \(identity.serverID?.description ?? identity.uri), but its TLS key is not registered for that ID. \
-            Look for that ID in `ovm server ls -o wide`. If the ID is missing, the remote server must join the pool again. If it is \
-            listed, the remote server has the wrong key.
+            If `ovm server ls -o wide` does not list that ID, the remote server must join the pool again. If the ID is listed, check that \
+            the remote server is the real owner of that ID.
             """
         case .authorityNotPresented:
             """

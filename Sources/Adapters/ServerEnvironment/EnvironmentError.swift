@@ -31,7 +31,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
         switch self {
         case .notPrivate(let path, let mode):
             """
-            Other users can access \(path) (mode \(String(mode & 0o777, radix: 8))), but it contains secrets. \
+            \(path) contains secrets and must be private, but other users can access it (mode \(String(mode & 0o777, radix: 8))). \
             Run `chmod go= \(path)`, then try again.
             """
         case .notOwned(let path):
@@ -53,14 +53,17 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             Delete \(path) only if its pool no longer exists.
             """
         case .badConfiguration(let path, let reason):
-            "\(path) cannot be used, because \(reason). Correct the file, or restore only this file from a backup."
+            """
+            \(path) cannot be used, because \(reason). Correct the file, or restore it from a backup. Do not restore the other files in \
+            its directory.
+            """
         case .outdated(let path, let runs, let server):
             """
             The data directory \(path) is an old copy. This server (\(server)) has lost recent changes to the pool.
               If the pool has other servers, run `ovm server remove \(server)` on one of them. \
             Then, on \(server), rename \(path) and run `ovm pool join`.
-              If \(server) is the only server, you can continue with the old copy. \
-            Run `rm \(runs)/runs` to reset this check, then start the agent.
+              If \(server) is the only server, you can continue without the lost changes. To do so, run `rm \(runs)/runs`, then start the \
+              agent.
             """
         case .noFreePort:
             "No free port was found on 127.0.0.1. Find the programs that hold many ports (`ss -tanp`), stop them, then try again."

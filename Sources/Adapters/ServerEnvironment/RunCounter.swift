@@ -71,12 +71,13 @@ package struct RunCounter: Hashable, Sendable {
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
             // A new data directory replaces the inner file, but a damaged outer file would also stop the join.
-            let deletion = file == outerFile ? "delete \(file), and " : ""
+            let deletion = file == outerFile ? ", delete \(file)" : ""
             throw .failed(
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
-                    If it was never restored, run `rm -f \(innerFile) \(outerFile)`. If it was restored, or you are not sure, remove this \
-                    server from the pool. Then \(deletion)run `ovm pool join` with an empty data directory.
+                    If it was never restored, run `rm -f \(innerFile) \(outerFile)`. Otherwise, or if you are not sure, the server must \
+                    join the pool again. To do so, remove this server from the pool\(deletion), rename the data directory, and run `ovm \
+                    pool join`.
                     """)
         }
         return number

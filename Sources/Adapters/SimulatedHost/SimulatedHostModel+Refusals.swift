@@ -36,8 +36,8 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
     var message: String {
         switch self {
         case .noSuchDomain(let number): "Domain \(number) does not exist."
-        case .nameTaken(let name, let number): "Domain \(number) already has the name \(name)."
-        case .uuidTaken(let uuid, let number): "Domain \(number) already has the UUID \(uuid)."
+        case .nameTaken(let name, let number): "The machine's name (\(name)) is already in use by domain \(number)."
+        case .uuidTaken(let uuid, let number): "The machine's UUID (\(uuid)) is already in use by domain \(number)."
         case .notEnoughMemory(let needed, let free): "The domain needs \(needed) of memory, but only \(free) are free."
         case .noMemory: "The domain is configured with no memory."
         case .noProcessor: "The domain is configured with no virtual CPU."
@@ -55,12 +55,11 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "A dump needs a domain that has crashed or shut down, but domain \(number) has done neither."
+            "A dump is possible only after the guest (domain \(number)) has crashed or shut down."
         case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
         case .suspendCutShort(let number):
             """
-            The suspend was interrupted, because the agent shut down before the guest's memory was saved. The guest (domain \(number)) is \
-            running again.
+            The agent exited before it had saved the memory. The guest (domain \(number)) continues to run.
             """
         case .noSuchImage(let path):
             "The memory image \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."

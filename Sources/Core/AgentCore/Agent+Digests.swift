@@ -68,8 +68,8 @@ extension Agent {
                 """
                 The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
                 \(index). The pool cannot tell which data is correct. Save a copy of each server's data directory for analysis. To \
-                continue with the master's data, run `ovm server remove \(name)` on another server. Then, on \(name), run `ovm pool join` \
-                with an empty data directory.
+                continue with the master's data, run `ovm server remove \(name)` on another server. Then, on \(name), rename the data \
+                directory and run `ovm pool join`.
                 """, &effects)
         }
         let others = raft.committedConfiguration.voters.sorted().filter { voter in
@@ -85,7 +85,7 @@ extension Agent {
             """
             This server (\(name)) has different pool data than most voting servers (\(names)). The difference was found at log entry \
             \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server. Then, on \
-            \(name), run `ovm pool join` with an empty data directory.
+            \(name), rename the data directory and run `ovm pool join`.
             """, &effects)
     }
 

@@ -114,8 +114,8 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                The pool keeps its own time, which is \(ahead) s ahead of the servers' clocks. The cause is an earlier fault of a server's \
-                clock. New tokens and accounts get wrong expiry dates until you run `ovm pool set --correct-time`.
+                The pool's internal clock is \(ahead) s ahead of the servers' clocks, because one server's clock was wrong in the past. \
+                New tokens and accounts get wrong expiry dates until you run `ovm pool set --correct-time`.
                 """))
     }
 

@@ -47,8 +47,8 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                If the pool has other servers, log in to one of them and remove the damaged server with `ovm server remove NAME`. Then run \
-                `ovm pool join` on the damaged server, with an empty data directory.
+                If the pool has other servers, remove this server from the pool: run `ovm server remove NAME` on one of the others. Then \
+                rename the data directory here, and run `ovm pool join`.
                 """
         )
     }

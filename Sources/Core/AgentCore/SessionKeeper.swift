@@ -61,9 +61,9 @@ extension Agent {
         if server.storage != identity.storage {
             halt(
                 """
-                This data directory is not the one with which server \(server.name) joined the pool. Start the agent with the original \
-                directory. If that directory is lost, run `ovm server remove \(server.name)` on another server. Then, on \(server.name), \
-                run `ovm pool join` with an empty data directory.
+                Server \(server.name) joined the pool with a different data directory. Start the agent with the original directory. If \
+                that directory is lost, run `ovm server remove \(server.name)` on another server. Then, on \(server.name), rename the data \
+                directory and run `ovm pool join`.
                 """, &effects)
             return false
         }
@@ -103,7 +103,8 @@ extension Agent {
         else { return nil }
         return """
             After server \(server.name) was rebooted, a program other than ovm started domain \(stray.domain) (\(stray.name.prefix(80))). \
-            Only ovm may start the pool's virtual machines. Run `xl destroy \(stray.domain)` on that server, and disable that program.
+            Only ovm may start the pool's virtual machines. Run `xl destroy \(stray.domain)` on that server. Then find and disable the \
+            program that started the domain.
             """
     }
 

@@ -30,7 +30,8 @@ extension MachineStep {
         let failures = machine.awaitedStart?.failures ?? []
         guard machine.awaitedStart?.isGivenUp == true else {
             return endPlacement(
-                .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will try to start the machine again."))
+                .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) Meanwhile, the pool will retry the start automatically.")
+            )
         }
         if failures.allSatisfy({ $0.cause == short }) {
             let names = Set(failures.map { servers[$0.server].name }).sorted().joined(separator: ", ")

@@ -36,12 +36,14 @@ extension VirtualMachine {
         step.machine.placement?.order = MachineOrder(.migrate(migration), task: task)
         let manner =
             isLive
-            ? "while the guest keeps running"
-            : "with downtime, because server \(from) cannot live-migrate \(requirements.domainType.rawValue) guests"
-        let cause = "The virtual machine is migrating from server \(from) to server \(to.name), \(manner)."
+            ? "The guest keeps running during the migration"
+            : """
+            The guest is paused during the migration, because server \(from) cannot live-migrate \(requirements.domainType.rawValue) guests
+            """
+        let cause = "The virtual machine is migrating from server \(from) to server \(to.name). \(manner)."
         step.begin(task, .migrate, cause: cause)
         step.explain(cause, isNoted: false)
-        step.note(.machineMigrating, "Virtual machine \(name) will migrate from server \(from) to server \(to.name), \(manner).")
+        step.note(.machineMigrating, "Virtual machine \(name) will migrate from server \(from) to server \(to.name). \(manner).")
         return step
     }
 
@@ -130,7 +132,7 @@ extension VirtualMachine {
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
         case nil: return failed("After the transfer, the domain was missing on the target server.")
-        default: return failed("After the transfer, the domain on the target server should have been paused, but was not.")
+        default: return failed("After the transfer, the domain on the target server was in an unexpected state.")
         }
     }
 

@@ -52,9 +52,9 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
-        step.forget(
-            image,
-            failure.map { "The cleanup on server \(name) failed. \($0)" } ?? "Server \(name) has deleted the memory image.")
+        step.forgetImage(
+            failure.map { "Server \(name) could not delete the unused memory image. \($0)" }
+                ?? "Server \(name) has deleted the unused memory image from \(image.storage(servers)).")
         return step
     }
 
@@ -64,9 +64,12 @@ extension VirtualMachine {
     package func leaveImage(_ event: String, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
-        step.forget(
-            image,
-            "Server \(servers[image.server].name) \(event) before it could delete the memory image.")
+        step.forgetImage(
+            """
+            Its unused memory image may remain on \(image.storage(servers)), because the responsible server \
+            (\(servers[image.server].name)) \(event).
+            """
+        )
         return step
     }
 
@@ -103,22 +106,25 @@ extension MachineStep {
         machine.phase = .deletingImage(image, task)
         let server = servers[image.server]
         guard server.isHeard else {
-            return forget(
-                image, "Server \(server.name) is unreachable, so it cannot delete the memory image.")
+            return forgetImage(
+                """
+                Its unused memory image remains on \(image.storage(servers)), because the responsible server (\(server.name)) is \
+                unreachable.
+                """
+            )
         }
         explain("A stop was requested for the suspended machine, so server \(server.name) is deleting its saved memory.")
     }
 
-    fileprivate mutating func forget(_ image: SuspendedImage, _ rest: String) {
-        endTask(.done, cause: "The suspended virtual machine was stopped, and can no longer be resumed. \(rest)")
+    /// Ends the stop of a suspended machine.
+    ///
+    /// - Parameter fate: a sentence about the memory image.
+    fileprivate mutating func forgetImage(_ fate: String) {
+        let result = "was stopped while it was suspended, and can no longer be resumed. \(fate)"
+        endTask(.done, cause: "The virtual machine \(result)")
         machine.phase = .off(.stopped)
-        explain("The suspended virtual machine was stopped, and can no longer be resumed. \(rest)", isNoted: false)
-        note(
-            .machineImageDiscarded,
-            """
-            The suspended virtual machine \(machine.name) was stopped, so it no longer needs its memory image on \
-            \(image.storage(servers)). \(rest)
-            """)
+        explain("The virtual machine \(result)", isNoted: false)
+        note(.machineImageDiscarded, "Virtual machine \(machine.name) \(result)")
     }
 }
 

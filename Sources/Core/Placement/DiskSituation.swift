@@ -155,16 +155,20 @@ extension PlacementRefusal {
                 """
         case .diskElsewhere(let path, _):
             return """
-                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server, assign the machine to that server: `ovm \
+                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server, restrict the machine to that server: `ovm \
                 vm set \(machine) --preferred SERVER`.
                 """
         case .diskServerUnknown(let path):
             return """
-                \(Self.adviceAboutSharing(path)) If only one server has the disk, assign the machine to that server: \
+                \(Self.adviceAboutSharing(path)) If only one server has the disk, restrict the machine to that server: \
                 `ovm vm set \(machine) --preferred SERVER`.
                 """
         case .seenOutside(let copy):
-            return "To stop the machine's unmanaged copy, run `xl shutdown \(copy.domain)` on server \(copy.name). Then try again."
+            return
+                """
+                To stop the copy that runs outside the pool's control, run `xl shutdown \(copy.domain)` on server \(copy.name). Then try \
+                again.
+                """
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
@@ -195,8 +199,8 @@ extension PlacementRefusal {
 }
 
 extension PlacementPlanner {
-    /// Returns the storage root of a server that contains this path, or that is this device. Of several, returns the deepest, because it was
-    /// mounted last. Nil if there is none.
+    /// Returns the storage root of a server that contains this path, or that is this device. Of several, returns the deepest, because it
+    /// was mounted last. Nil if there is none.
     package static func root(of path: String, _ facts: ServerFacts) -> StorageRoot? {
         var deepest: StorageRoot?
         for root in facts.storageRoots where root.path.utf8.count > deepest?.path.utf8.count ?? -1 {

@@ -6,11 +6,15 @@ extension PlacementDecision {
 
     /// Returns the advice. It never begins with the word `Server`, by which the API finds the reasons in a refusal.
     ///
-    /// - Parameter status: the machine's status. It decides which settings the operator can change now.
-    package func cure(for machine: VirtualMachineName, status: MachineStatus = .poweredOff) -> String {
-        let refused = verdicts.compactMap { verdict -> Refused? in
-            if case .refused(let refusal) = verdict.finding { (verdict.name, refusal) } else { nil }
-        }
+    /// - Parameters:
+    ///   - machine: the machine for which no server was chosen.
+    ///   - status: the machine's status. It decides which settings the operator can change now.
+    ///   - source: the server that the machine would leave.
+    ///   - target: the server that the operator has requested.
+    package func cure(
+        for machine: VirtualMachineName, status: MachineStatus = .poweredOff, source: ServerID? = nil, target: ServerID? = nil
+    ) -> String {
+        let refused = obstacles(source: source, target: target)
         // If only one server has the disks or the memory image, then the obstacle of that server counts.
         for (_, refusal) in refused {
             guard let there = refused.first(where: { $0.server == refusal.onlyServer }) else { continue }
@@ -34,6 +38,17 @@ extension PlacementDecision {
             return "Clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
         }
         return "\(cure) You can also clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
+    }
+
+    /// Returns the refusals that the advice can be about.
+    private func obstacles(source: ServerID?, target: ServerID?) -> [Refused] {
+        // An obstacle of the source does not hinder a migration. The source is often in maintenance, and must stay so.
+        let others = verdicts.filter { $0.server != source }
+        // Nothing can make a server without the role suitable.
+        let requested = others.filter { $0.server == target && $0.finding != .refused(.withoutRole) }
+        return (requested.isEmpty ? others : requested).compactMap { verdict in
+            if case .refused(let refusal) = verdict.finding { (verdict.name, refusal) } else { nil }
+        }
     }
 }
 
@@ -72,7 +87,7 @@ extension PlacementRefusal {
     /// Returns the advice that makes this server suitable. Nil if the obstacle is not the server's.
     fileprivate func cure(on server: ServerName, for machine: VirtualMachineName, _ status: MachineStatus) -> String? {
         let isSuspended = status == .suspended
-        let discard = "or discard the memory image: `ovm vm stop \(machine) --force`."
+        let discard = "Or discard the machine's saved memory with `ovm vm stop \(machine) --force`, then start the machine."
         let makeRoom = "Stop other virtual machines on server \(server)"
         func orResize(_ change: String, _ option: String) -> String {
             isSuspended ? "." : ", or give \(machine) \(change): `ovm vm set \(machine) \(option)`."
@@ -84,7 +99,7 @@ extension PlacementRefusal {
         case .inMaintenance: return "A manager can take \(server) out of maintenance: `ovm server maintenance off \(server)`."
         case .imageNotReached(let image):
             let advice = image.root.map { "Mount \($0) on a running server" } ?? "Bring server \(image.name) back into service"
-            return "\(advice), \(discard)"
+            return "\(advice). \(discard)"
         case .notEnoughMemory: return makeRoom + orResize("less memory", "--memory SIZE")
         case .notEnoughProcessors: return makeRoom + orResize("fewer CPUs", "--vcpus COUNT")
         case .notEnoughNetwork: return makeRoom + orEdit("lower the `rate` of the network interfaces")
@@ -103,11 +118,12 @@ extension PlacementRefusal {
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended:
-            return "Add a server that has compatible CPUs, \(discard)"
-        case .processorDiffers:
-            return "The CPUs only prevent a migration. They do not prevent a stop and a new start on server \(server)."
-        case .hypervisorOlder:
-            return "A running machine cannot migrate to an older Xen, but a stopped machine can start on one."
+            return "Add a server that has compatible CPUs. \(discard)"
+        case .processorDiffers, .hypervisorOlder:
+            return
+                """
+                To move the machine anyway, stop it, restrict it to \(server) (`ovm vm set \(machine) --preferred \(server)`), and start it.
+                """
         case .storageNotShared:
             return "To migrate \(machine), first replace that disk with a copy in a shared repository."
                 + " `ovm storage ls` lists the repositories."

@@ -75,8 +75,8 @@ extension Server {
     /// The reason for refusing an agent in a boot that was declared dead: cause and cure.
     package var refusalOfDeadBoot: String {
         """
-        Server \(name) was declared dead while it was still running. Its virtual machines may now be running on other servers too. \
-        Reboot server \(name).
+        Server \(name) was declared dead while it was still running. Each of its virtual machines may now be running twice: on \(name) and \
+        on another server. Reboot \(name) to stop the copies there.
         """
     }
 }

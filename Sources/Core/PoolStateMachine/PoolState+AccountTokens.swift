@@ -12,7 +12,7 @@ extension PoolState {
     func checkIsNew(_ digest: SHA256Digest) throws(Refused) {
         guard accountsByToken[digest] == nil else {
             throw Refused(
-                .accountTokenTaken, "The new token is identical to an existing one. Repeat the command, which generates another token.")
+                .accountTokenTaken, "The new token is identical to an existing one. Run the same command again to get a new token.")
         }
     }
 
@@ -65,7 +65,8 @@ extension PoolState {
         } else {
             try change(
                 changed, .accountTokenAdded,
-                "Account \(account.name) has a new token (number \(appliedIndex), role `\(new.scope.word)`).", entry)
+                "Account \(account.name) has a new token with the role `\(new.scope.word)`. The token is listed as number \(appliedIndex).",
+                entry)
         }
     }
 

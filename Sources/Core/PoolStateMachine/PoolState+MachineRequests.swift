@@ -125,11 +125,7 @@ extension PoolState {
         if machine.status != .suspended, let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
             return "Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
         }
-        // An obstacle of the source does not hinder a migration. The source is often in maintenance, and must stay so.
-        let others = decision.verdicts.filter { $0.server != machine.placement?.server }
-        // Nothing can make a server without the role suitable.
-        let wanted = others.filter { $0.server == target && $0.finding != .refused(.withoutRole) }
-        return PlacementDecision(chosen: nil, verdicts: wanted.isEmpty ? others : wanted).cure(for: machine.name, status: machine.status)
+        return decision.cure(for: machine.name, status: machine.status, source: machine.placement?.server, target: target)
     }
 
     /// One sentence for each of the first servers, with a space after it. The API finds these sentences by their first word, `Server`.
@@ -153,7 +149,7 @@ extension PoolState {
         let others = scores.dropFirst().map { "\($0.share) would stay free on \($0.server)" }
         let comparison = others.isEmpty ? "" : ". For comparison, \(Self.enumeration(others))"
         let flaws = shown.verdicts.first.map { best in
-            best.brokenRules.map { ". This choice goes against \($0.breach(on: best.name))" }
+            best.brokenRules.map { ". Choosing \(best.name) breaks \($0.breach(on: best.name))" }
         }
         let broken = flaws?.joined() ?? ""
         return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken)"

@@ -71,8 +71,8 @@ extension PoolState {
             throw Refused(
                 .notAllowed,
                 """
-                Only a manager can use tags in a rule, because tags can also select virtual machines of other groups. Choose the \
-                virtual machines by name, or ask a manager.
+                You need the role `manager` to use tags in a rule, because tags can also select virtual machines of other groups. Choose \
+                the virtual machines by name, or ask someone with that role.
                 """)
         }
     }

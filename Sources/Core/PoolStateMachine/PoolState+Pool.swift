@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                At most \(PoolLimits.releasedPaths) paths can be released for use by all users. Release fewer paths, or withdraw some \
-                first: `ovm pool set --unrelease PATH`.
+                At most \(PoolLimits.releasedPaths) paths can be open to all users. Add fewer paths, or remove some from the list first: \
+                `ovm pool set --unrelease PATH`.
                 """)
         }
     }
@@ -143,7 +143,7 @@ extension PoolState {
                 .invalidValue, "The CPU overcommit ratio must be from 1 to 64, but the request has \(ratio). Choose a ratio in this range.")
         }
         if let limit = change.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw Refused(.invalidValue, "The limit of voting servers cannot be \(limit). Choose 1, 3, 5 or 7.")
+            throw Refused(.invalidValue, "The maximum number of voting servers cannot be \(limit). Choose 1, 3, 5 or 7.")
         }
         if let time = change.voterReplacement {
             let seconds = time.components.seconds
@@ -161,7 +161,7 @@ extension PoolState {
             texts.append("The CPU overcommit ratio was changed from \(former.overcommitRatio) to \(settings.overcommitRatio).")
         }
         if settings.voterLimit != former.voterLimit {
-            texts.append("The limit of voting servers was changed from \(former.voterLimit) to \(settings.voterLimit).")
+            texts.append("The maximum number of voting servers was changed from \(former.voterLimit) to \(settings.voterLimit).")
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
@@ -174,11 +174,13 @@ extension PoolState {
             texts.append("Storage \(PoolLimits.bounded(path)) is no longer marked as shared by all servers.")
         }
         for path in settings.releasedPaths where !former.releasedPaths.contains(path) {
-            texts.append("Accounts with the role `user` or `manager` may now use the files in \(PoolLimits.bounded(path)) as disks.")
+            texts.append(
+                "Accounts with the role `user` or `manager` are now allowed to use the files in \(PoolLimits.bounded(path)) as disks.")
         }
         for path in former.releasedPaths where !settings.releasedPaths.contains(path) {
             texts.append(
-                "Accounts with the role `user` or `manager` may no longer attach the files in \(PoolLimits.bounded(path)) as disks.")
+                "Accounts with the role `user` or `manager` are no longer allowed to use the files in \(PoolLimits.bounded(path)) as disks."
+            )
         }
         for text in texts { note(entry, .pool, pool?.name ?? "", .settingChanged, text) }
     }

@@ -121,7 +121,7 @@ extension PoolState {
         guard !repositories.values.contains(where: { $0.place.identity == place.identity }) else {
             throw Refused(
                 .invalidValue,
-                "The new repository's UUID \(place.identity) is already in use. Repeat the command, which generates another UUID.")
+                "The new repository's UUID \(place.identity) is already in use. Run the same command again to get a new UUID.")
         }
     }
 
@@ -183,7 +183,7 @@ extension PoolState {
             throw refusal("task \(job.id) is using it", "Wait until the task has ended: `ovm task watch \(job.id)`.")
         }
         let user = machines.values.filter { has($0, volumeOf: repository.id) }.map(\.name).min()
-        if let user { throw refusal("virtual machine \(user) has a disk in it", "Delete the virtual machine, or detach the disk.") }
+        if let user { throw refusal("virtual machine \(user) uses one of its disks", "Detach that disk, or delete \(user).") }
         let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
         if let template {
             throw refusal("template \"\(template)\" has a disk in it", "Delete the template: `ovm template rm \(template)`.")

@@ -77,9 +77,8 @@ extension PoolState {
         server.changedAt = appliedIndex
         servers[server.id] = server
         requests[server.id] = RequestHistory()
-        note(
-            entry, .server, server.name.text, .sessionOpened,
-            "The agent of server \(server.name) connected to the pool\(wasBooted ? " after a reboot" : "").")
+        let subject = wasBooted ? "Server \(server.name) has rebooted. Its agent" : "The agent of server \(server.name)"
+        note(entry, .server, server.name.text, .sessionOpened, "\(subject) has connected to the pool.")
         if isBoundNow, let hardware = server.hardware {
             note(
                 entry, .server, server.name.text, .serverHardwareBound,

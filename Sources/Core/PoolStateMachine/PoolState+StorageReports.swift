@@ -148,11 +148,19 @@ extension StorageFindings {
         let members = contents?.members ?? []
         let sizes = [size ?? .zero] + members.map(\.size)
         guard sizes.allSatisfy({ $0.count <= PoolLimits.volumeMebibytes }) else {
-            return "The disk image is larger than \(PoolLimits.volumeMebibytes / 1_048_576) TiB. Use a smaller one."
+            return
+                """
+                The image describes a disk that exceeds the limit of \(PoolLimits.volumeMebibytes / 1_048_576) TiB. Use an image of a \
+                smaller disk.
+                """
         }
         let names = members.map(\.name) + [contents?.machine?.name ?? ""]
         guard names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
-            return "A name in the OVA file is longer than \(PoolLimits.factBytes) bytes. Unpack the file, and upload its disk images."
+            return
+                """
+                The name of the machine or of a disk image is longer than \(PoolLimits.factBytes) bytes. Unpack the OVA file, and upload \
+                its disk images.
+                """
         }
         guard members.count <= PoolLimits.packageMembers else {
             return """

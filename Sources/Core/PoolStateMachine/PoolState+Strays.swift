@@ -132,7 +132,7 @@ extension PoolState {
             \(server.name)). That copy has stopped.
             """
         let result =
-            machine.placement.map { "Only the pool's own copy on server \(directory[$0.server].name) remains." }
+            machine.placement.map { "The machine is now only on server \(directory[$0.server].name)." }
             ?? "The pool can start the machine again."
         note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }

@@ -95,7 +95,7 @@ extension PoolState {
             storage.change { $0.templates[template.id] = nil }
             note(
                 entry, .template, template.name.text, .templateDeleted,
-                "Template \"\(template.name)\" was deleted. Its disks are being deleted.", template.owners)
+                "Template \"\(template.name)\" was deleted. The deletion of its disks continues in the background.", template.owners)
             return beginDeletion(
                 of: disks, .deleteTemplate, about: .template(template.id), named: template.name.text, template.owners, entry)
         }

@@ -41,11 +41,11 @@ extension PoolState {
 
     private func require(_ kind: VolumeKind, among kinds: [VolumeKind], of name: VolumeName, _ deed: String) throws(Refused) {
         guard !kinds.contains(kind) else { return }
-        let other = kinds.count == 1 ? kinds[0].nounWithArticle : "another kind of volume"
+        let other = kinds.map(\.nounWithArticle).joined(separator: " or ")
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). To create \(other) instead, set the request's field `kind` to \
+            \(kind.subject(name)) cannot be \(deed), because that is possible only for \(other). Set the request's field `kind` to \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
@@ -68,10 +68,10 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 original.kind == .package
-                    ? "\(original.subject) cannot be copied. To make a disk from it, use `ovm disk import`."
+                    ? "\(original.subject) is not a disk yet, so it cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). It can be copied to \
-                    \(original.kind == .iso ? "another ISO file" : "a disk").
+                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). The copy must also be \
+                    \(original.kind == .iso ? "an ISO file" : "a disk").
                     """)
         }
         let wanted = size ?? original.size
@@ -96,12 +96,14 @@ extension PoolState {
         let writers = machines.conflicting(with: MachineDisk(path(of: volume), .read)).compactMap { machines[$0] }
         guard let machine = writers.first(where: { $0.placement != nil }) else { return }
         let name = sight(of: entry.principal).sees(machine) ? "\(machine.name)" : nil
+        let advice =
+            name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." }
+            ?? "Ask someone with the role `manager` to stop that virtual machine."
         throw Refused(
             .volumeInUse,
             """
             \(name.map { "Virtual machine \($0)" } ?? "Another user's virtual machine") is using \(volume.mention), so the disk cannot be \
-            copied now. \
-            \(name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." } ?? "Ask a manager to stop the virtual machine.")
+            copied now. \(advice)
             """)
     }
 

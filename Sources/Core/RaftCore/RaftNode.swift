@@ -231,7 +231,7 @@ extension RaftNode {
 extension RaftNode {
     /// Returns the fault of a message. Nil if the message can overflow no number and break no order.
     func fault(in message: RaftMessage) -> String? {
-        guard isWithinBounds(message.term) else { return "the term \(message.term) is out of range" }
+        guard isWithinBounds(message.term) else { return "its Raft term, \(message.term), is out of range" }
         guard isWithinReach(message.term) else {
             return "the election term jumps from \(term) to \(message.term), but the limit for one jump is \(RaftBounds.termStep)"
         }

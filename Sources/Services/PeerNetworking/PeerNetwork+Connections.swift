@@ -169,8 +169,10 @@ extension PeerNetwork {
         var metadata: Logger.Metadata = [:]
         if let server = connection.server { metadata["server"] = "\(server)" }
         if suppressed > 0 { metadata["unlogged"] = "\(suppressed)" }
-        log.log(
-            level: connection.isIntroduced && connection.refusal == nil ? .info : .warning,
-            "A connection from \(address) to this agent ended. \(Self.sentence(cause))", metadata: metadata)
+        let text =
+            connection.refusal == nil
+            ? "A connection from \(address) failed. \(Self.sentence(cause))"
+            : Self.sentence("The connection from \(address) was closed, because \(cause)")
+        log.log(level: connection.isIntroduced && connection.refusal == nil ? .info : .warning, "\(text)", metadata: metadata)
     }
 }

@@ -131,7 +131,7 @@ extension PeerNetwork: TransferPort {
         guard !isClosing else { throw TransferFailure("The target server's agent is stopping.") }
         guard board.awaited[attempt] == nil else {
             throw TransferFailure(
-                "The target server received a duplicate request for this migration. Start the migration again.")
+                "The target server rejected the transfer, because it received the same request twice. You can start a new migration.")
         }
         let name = peers[transfer.peer].map { "Server \($0.name)" } ?? "The source server"
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
@@ -201,10 +201,10 @@ extension PeerNetwork: TransferPort {
         let others = connections.values.filter { $0.transfer != nil }
         connections[id]?.transfer = attempt
         guard others.count < configuration.limits.transfers else {
-            return refuse(id, stream, "The limit of \(configuration.limits.transfers) incoming migrations was reached.")
+            return refuse(id, stream, "The target server has reached its limit of \(configuration.limits.transfers) incoming migrations.")
         }
         guard !others.contains(where: { $0.transfer == attempt && $0.server == server }) else {
-            return refuse(id, stream, "The reason was a duplicate connection from the source server.")
+            return refuse(id, stream, "The source server had opened a second connection for the same migration.")
         }
         if let awaited = board.awaited[attempt] {
             guard awaited.peer == server else { return refuse(id, stream, Self.notThePeer) }
@@ -217,7 +217,7 @@ extension PeerNetwork: TransferPort {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
                 network.refuse(
-                    id, stream, "The agent was not ready to receive the machine within \(patience.components.seconds) s.")
+                    id, stream, "Its agent was not ready to receive the machine within \(patience.components.seconds) s.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

@@ -21,7 +21,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
     var message: String {
         switch self {
         case .closing: "this agent is stopping"
-        case .tooManyStrangers: "the agent closed it, because too many connections were waiting for their handshake"
+        case .tooManyStrangers: "too many connections were waiting for their handshake"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
         case .notAMember(let server): "the other side (server number \(server)) is not a current member of the pool"
@@ -39,7 +39,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
         case .unreadableFrame(let reason): "the other side sent an unreadable message. \(reason)"
         case .introducedWrongly: "the other side sent an unexpected message, or claimed to be a different server"
-        case .tooManyConsoles: "this agent refused to open another console, because too many are open"
+        case .tooManyConsoles: "too many consoles are open"
         case .tooOld(let version, let oldest):
             "the other agent uses protocol version \(version), but this agent needs \(oldest) or later. Update the other agent"
         }

@@ -120,9 +120,9 @@ extension PoolRecover {
             Recover the pool only if at least half of the voting servers are permanently lost.
 
             If several servers are left, recover only on the one with the newest data.
-              This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
-              To get these numbers from another server, run `ovm pool recover` there, and press Enter to cancel.
-              Choose the server with the highest term. If the terms are equal, choose the highest index.
+              The newest data has the highest term. If the terms are equal, it has the highest index.
+            This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
+            To see the numbers of another server, run `ovm pool recover` there. An empty answer at its prompt changes nothing.
 
             If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.
               Changes that are stored only on the other servers (\(others)) will be lost.

@@ -20,7 +20,7 @@ struct FolderEngine: FileEngine {
     /// Opens the folder if it is this repository. Without its storage, a mount point is an empty folder, and must not be written to.
     func openRoot() throws(StorageStop) -> OpenFolder {
         guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
-            throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage on that server.")
+            throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage there.")
         }
         return root
     }
@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. Run `ovm storage ls`. If \(root.path) is not listed, delete the \
-                file and try again. If \(root.path) is listed, replace the file's content with {"identity": "UUID"}, using the UUID from \
-                `ovm storage show REPOSITORY`.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. Run `ovm storage ls` to see whether a repository already uses \
+                this folder. If none does, delete the file and try again. If one does, get its UUID with `ovm storage show NAME`. Then \
+                repair the file, which must contain only {"identity": "UUID"}.
                 """)
         }
         return identity

@@ -57,7 +57,7 @@ struct ThinPoolEngine: StorageEngine {
             throw .other(
                 """
                 \(SystemText.thisServer) cannot find the repository (thin pool \(place.location)). \
-                Check the thin pool with `lvs` on that server.
+                Check the thin pool there with `lvs`.
                 """)
         }
         return pool

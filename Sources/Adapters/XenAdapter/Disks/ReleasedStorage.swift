@@ -20,12 +20,12 @@ package struct ReleasedStorage: Sendable {
             guard let target = Self.resolved(path) else { continue }
             guard paths.compactMap(Self.resolved).contains(where: { StoragePath.isAt(target, orBelow: $0) }) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is a link to a file that only administrators may attach.",
-                    cure: "Ask an administrator to attach that file.")
+                    cause: "The disk \(path) is a symbolic link, and only administrators may attach its target.",
+                    cure: "Ask an administrator to attach the target instead of the link.")
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) is not a regular file. Only regular files can be attached from this folder.",
+                    cause: "The disk \(path) must be a regular file, because it is in a folder that is open to all users.",
                     cure: "If the disk is a block device, ask an administrator to attach it by its path in /dev.")
             }
         }

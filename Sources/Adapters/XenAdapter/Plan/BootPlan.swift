@@ -52,7 +52,7 @@ package struct BootPlan: Hashable, Sendable {
     private mutating func useFirmware(_ firmware: String) throws(XenRefusal) {
         guard firmware == "pvgrub32" || firmware == "pvgrub64" else {
             throw XenRefusal(
-                cause: "The firmware \(ForeignText.shown(firmware, longest: 80)) does not work on pv and pvh machines.",
+                cause: "The machine's type (pv or pvh) does not support the firmware \"\(ForeignText.shown(firmware, longest: 80))\".",
                 cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\", or use `kernel` or `bootloader` instead of `firmware`.")
         }
         guard kernel == nil else {

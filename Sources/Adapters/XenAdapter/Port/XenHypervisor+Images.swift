@@ -95,14 +95,13 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "is missing. If you cannot recover the image"
-                : "cannot be opened: \(String(cString: strerror(errno))). Fix that, then resume the machine. If you cannot fix it"
+                ? "is missing"
+                : "cannot be opened: \(String(cString: strerror(errno)))"
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause), run \
-                    `ovm vm stop \(image.machineName) --force`, then start the machine. \
-                    With that forced stop, the guest loses all data that it had not written to disk.
+                    The memory image \(file.path) \(cause). Without the image, the guest loses its unsaved data. If you can fix the \
+                    problem, resume the machine again. If not, run `ovm vm stop \(image.machineName) --force`, then start the machine.
                     """)
         }
         defer { close(descriptor) }

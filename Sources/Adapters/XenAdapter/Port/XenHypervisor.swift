@@ -83,7 +83,7 @@ package final class XenHypervisor: HypervisorPort {
         do throws(CallEnd) {
             let roots = try await rootLookers.run(
                 patience: Self.storagePatience, slowness: Self.slowness,
-                onSlow: warn("read the folders \(paths.joined(separator: ", "))")
+                onSlow: warn("read the storage at \(paths.joined(separator: ", "))")
             ) { StorageRootReading.read(paths, former: former) + StorageDevices().read(below: paths) }
             memory.withLock {
                 $0.storageRoots = roots

@@ -189,7 +189,12 @@ extension DiskSpecificationReader {
             } else if !isIgnored, Self.isName(prefix), after.utf8.first == UInt8(ascii: "/") {
                 throw refusal(
                     cause: "The disk prefix \(DisplayText.quoted(prefix)) is unknown.",
-                    cure: "Write the disk as format=FORMAT,vdev=xvda,target=PATH. FORMAT is raw, qcow, qcow2, vhd or qed.")
+                    cure:
+                        """
+                        Write the disk as format=FORMAT,vdev=xvda,target=PATH. FORMAT is raw, qcow, qcow2, vhd or qed. If the file has \
+                        another format, convert it first.
+                        """
+                )
             } else if !isIgnored {
                 break
             }

@@ -234,7 +234,7 @@ extension DeviceEditRefusal {
     fileprivate static func absent(_ what: String, _ name: String, among known: [String]) -> DeviceEditRefusal {
         let shown = known.prefix(16).joined(separator: ", ") + (known.count > 16 ? " and \(known.count - 16) more" : "")
         return DeviceEditRefusal(
-            kind: .absent, cause: "There is no \(what) \(DisplayText.quoted(name)).",
-            cure: known.isEmpty ? "The virtual machine has no \(what)s." : "Choose one of these: \(shown).")
+            kind: .absent, cause: "The virtual machine has no \(what) \(DisplayText.quoted(name)).",
+            cure: known.isEmpty ? "It has no \(what)s at all." : "Choose one of these: \(shown).")
     }
 }

@@ -166,7 +166,9 @@ struct OracleRepositoryReader {
         for file in files where file.bytes >= Self.smallestDisk && ownerByPath[file.path] == nil && !Self.isHidden(file.path) {
             let parts = file.path.split(separator: "/")
             guard let folder = parts.first, OracleFolder(rawValue: String(folder))?.hasMachines == true else { continue }
-            report(file.path, "No virtual machine uses \(file.path) (\(file.bytes >> 20) MiB). Delete the file if nobody needs it.")
+            report(
+                file.path,
+                "The file \(file.path) (\(file.bytes >> 20) MiB) belongs to no virtual machine. Delete the file if nobody needs it.")
         }
     }
 

@@ -162,7 +162,7 @@ package enum MachineText {
         let servers = (machine.seenOn ?? []).map(\.server)
         var words = [machine.status]
         if !servers.isEmpty {
-            words.append("unmanaged domain on \(servers.joined(separator: " and "))")
+            words.append("but runs outside the pool's control on \(servers.joined(separator: " and "))")
         } else if machine.obstacle != nil {
             words.append("should run")
         }

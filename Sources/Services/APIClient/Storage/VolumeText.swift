@@ -51,7 +51,9 @@ package enum VolumeText {
     package static func sentence(of disk: VolumeDocument) -> String {
         let task = disk.task.map { " Task \($0) is in progress." } ?? ""
         let name = "\(disk.kind == "iso" ? "ISO file" : "Disk") \"\(disk.name)\""
-        return TextTable.printable("\(name) is \(disk.status) (\(size(of: disk)) in repository \"\(disk.repository)\").\(task)")
+        // A rounded size could hide the change that the operator has just made.
+        let exactSize = disk.sizeMiB.isMultiple(of: 1_024) ? size(of: disk) : "\(disk.sizeMiB) MiB"
+        return TextTable.printable("\(name) is \(disk.status) (\(exactSize) in repository \"\(disk.repository)\").\(task)")
     }
 
     /// The command that deletes a volume.

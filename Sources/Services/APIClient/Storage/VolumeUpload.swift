@@ -80,8 +80,8 @@ package struct VolumeUpload: Sendable {
         guard begun.length == file.length else {
             throw ClientError.badRequest(
                 cause: """
-                    An earlier upload of "\(volume)" is unfinished. The original file had \(begun.length) bytes, but the new file has \
-                    \(file.length) bytes. Continue with the original file, or upload the new file under another name.
+                    An earlier upload of "\(volume)" is unfinished. That upload was for a file of \(begun.length) bytes, but this file has \
+                    \(file.length) bytes. Continue that upload with the right file, or upload this file under another name.
                     """)
         }
         if !isSent || begun.offset < begun.length { try await send(from: begun.offset, to: address, report) }
@@ -165,7 +165,7 @@ package struct VolumeUpload: Sendable {
         case let pause as UploadPause: return pause.cause
         case AttemptFailure.cancelled: throw .cancelled
         case is CancellationError: throw .cancelled
-        case AttemptFailure.tooLarge(let limit): return "The server's answer is longer than \(limit) bytes."
+        case AttemptFailure.tooLarge(let limit): return "The server sent an oversized HTTP response (more than \(limit) bytes)."
         case let failure as AttemptFailure:
             return SentenceText.of("The connection to the server failed", cause: ConnectionFailureText.text(of: failure))
         case let error as ClientError where error.meansNothingDone: return "No Server Pool Master can be reached."

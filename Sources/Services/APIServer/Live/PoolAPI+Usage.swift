@@ -24,7 +24,8 @@ extension PoolAPI {
         // Another server asks for its own users, and has counted them.
         guard case .operator = caller else { return try await usage(for: request) }
         // A request goes on after its client has disconnected, so without a limit a client could begin any number.
-        let seat = try await keepSeat(among: usageSeats, for: caller, "open requests for usage data", cure: "Try again shortly.")
+        let seat = try await keepSeat(
+            among: usageSeats, for: caller, "simultaneous requests for usage statistics", cure: "Try again shortly.")
         _ = await usageSeats.take(seat)
         let result: Result<APIReply, APIRefusal>
         do throws(APIRefusal) { result = .success(try await usage(for: request)) } catch { result = .failure(error) }
@@ -59,7 +60,7 @@ extension PoolAPI {
 
     static func withoutUsage(of server: String) -> APIRefusal {
         var refusal = APIRefusal(
-            .notReady, cause: "Server \(server) does not answer, and no other server has the requested usage data.",
+            .notReady, cause: "Server \(server) does not answer, and no other server has the requested usage statistics.",
             cure: "Check the agent on \(server): `systemctl status ovm-agent`. Then try again.")
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
         return refusal

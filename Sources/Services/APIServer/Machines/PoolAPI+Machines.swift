@@ -121,7 +121,7 @@ extension PoolAPI {
         let limits = range.upperBound == .max ? "at least \(range.lowerBound)" : "from \(range.lowerBound) to \(range.upperBound)"
         let suffix = unit.map { " \($0)" } ?? ""
         throw APIRefusal(
-            .badRequest, cause: "The \(what) must be \(limits)\(suffix), but the request has \(value)\(suffix).",
+            .badRequest, cause: "The \(what) must be \(limits)\(suffix), not \(value)\(suffix).",
             cure: "Choose a \(range.lowerBound > value ? "higher" : "lower") value.")
     }
 

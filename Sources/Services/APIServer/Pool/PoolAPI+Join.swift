@@ -67,10 +67,10 @@ extension PoolAPI {
                 .badRequest,
                 cause:
                     """
-                    Clients would connect to the joining server at \(APIRefusal.shown(name)), but that is not a valid DNS name (letters, \
-                    digits, hyphens and dots).
+                    The joining server's address for clients, \(APIRefusal.shown(name)), is not a valid DNS name (letters, digits, hyphens \
+                    and dots).
                     """,
-                cure: "Give the clients another address: repeat `ovm pool join` with `--query HOST:PORT`.")
+                cure: "Repeat `ovm pool join`, and set a valid address for clients with `--query HOST:PORT`.")
         }
         return APIRefusal(
             .badRequest, cause: "The join failed. The server that handled the request reported: \"\(error.message)\"",

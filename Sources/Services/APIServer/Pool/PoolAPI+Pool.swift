@@ -31,7 +31,7 @@ extension PoolAPI {
             try Self.check(ratio, "The CPU overcommit can be", PoolLimits.overcommitRatio, "virtual CPUs per physical CPU")
         }
         if let limit = wanted.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw APIRefusal(.badRequest, cause: "The limit of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
+            throw APIRefusal(.badRequest, cause: "The maximum number of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(

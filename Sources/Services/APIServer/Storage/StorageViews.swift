@@ -118,7 +118,7 @@ extension PoolView {
         guard let template = TemplateName(text).flatMap({ template(named: $0) }) else {
             // The hint is the same whether or not a hidden template has this name.
             let hint = """
-                To use another group's template, ask a manager to run `ovm template approve NAME`.
+                To use another group's template, ask someone with the role `manager` to run `ovm template approve NAME`.
                 """
             throw .notFound("template", text, among: templates.map(\.name.text), remedy: isComplete ? nil : hint, list: "GET /v1/templates")
         }

@@ -16,7 +16,8 @@ struct LoginCommand: AsyncParsableCommand {
             administrator to compare that fingerprint with the line 'key' in `ovm server show`. If they differ, do not continue: somebody \
             else could receive your password.
 
-            With --sso, the command shows a URL and a code. Open the URL in a browser on any computer, and confirm the login there.
+            With --sso, the command shows a URL and a code. Open the URL in a browser on any computer, and confirm the login there with \
+            that code.
 
               ovm login --name anna
               ovm login --name anna --server xen1.example.org

@@ -14,7 +14,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
 
             The last example migrates all running virtual machines of the server alpha.
 
-            A virtual machine normally keeps running. However, some types of guest do not support live migration. \
+            A virtual machine normally keeps running while it migrates. However, some types of guest do not support live migration. \
             For these types, the command warns you and pauses the guest during the migration. \
             A virtual machine never runs on two servers at once, even if a server or an agent fails.
 

@@ -11,9 +11,8 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
             The command prints the chosen server and why it was chosen. If no server can run the virtual machine, the command prints why \
             each server was rejected, and exits with status 1.
 
-            If a virtual machine has a disk on a server's local storage, the machine can start only on that server. To move such a \
-            machine, copy the disk's file to the same path on the new server. Take care not to overwrite a file there. Then assign the \
-            machine to that server: `ovm vm set NAME --preferred SERVER`.
+            If a virtual machine has a disk on a server's local storage, the machine can start only on that server. To move such a machine \
+            to another server, see `ovm vm set --help`.
 
             Two running virtual machines can share a disk only if both attach it read-only, or if both use the access mode `w!`. The mode \
             `w!` allows shared writes, for cluster file systems.

@@ -46,9 +46,9 @@ struct PoolSetCommand: AsyncParsableCommand {
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            Use --correct-time if the pool's time (see `ovm pool status`) is ahead of the real time. First synchronize all server clocks, \
-            and wait 30 seconds. Then run the command below. While the pool's time is ahead, accounts can expire too early. If yours has \
-            expired, use an account that has no expiry date.
+            Accounts can expire too early if the pool's time (see `ovm pool status`) is ahead of the real time. To correct the pool's \
+            time, synchronize all server clocks, wait 30 seconds, and run the command below. If your own account has already expired, use \
+            an account that has no expiry date.
 
               ovm pool set --correct-time
             """)
