@@ -31,6 +31,20 @@ struct ServerTextTests {
         #expect(!maintenance.contains("FITS"))
     }
 
+    @Test("a server in maintenance that still has machines names the next command")
+    func advisesInMaintenance() {
+        func text(obstacle: String?) -> String {
+            var server = Self.server(slowWrite: nil, "maintenance")
+            server.inMaintenance = true
+            server.machineCount = 1
+            server.machines = [PlacedMachineDocument(name: "web01", status: "Running", obstacle: obstacle)]
+            return ServerText.maintenance(of: server).text(in: TextStyle())
+        }
+
+        #expect(text(obstacle: nil).hasSuffix("run `ovm vm migrate NAME`.\n"))
+        #expect(text(obstacle: "Server alpha is unreachable.").hasSuffix("run `ovm vm migrate web01 --check`.\n"))
+    }
+
     @Test("a pool of fewer than three servers gets a warning")
     func warnsOfFewServers() {
         #expect(ServerText.warning(ofServersLeft: 3) == nil)

@@ -31,6 +31,14 @@ struct StorageTextTests {
         #expect(VolumeText.table(of: bad).text.contains("CAUSE") && VolumeText.table(of: bad).text.contains("The disk is full."))
     }
 
+    @Test("the message after a change does not round the size")
+    func confirmsExactSize() {
+        var disk = Self.volume("data")
+        #expect(VolumeText.sentence(of: disk).contains("(40 GiB in"))
+        disk.sizeMiB += 1
+        #expect(VolumeText.sentence(of: disk).contains("(40961 MiB in"))
+    }
+
     @Test("ISO files have a column for their approval, and a mixed list has one for the kind")
     func listsImages() {
         let volumes = [Self.volume("debian", kind: "iso", approved: true), Self.volume("win", kind: "iso")]
