@@ -25,7 +25,7 @@ struct AutostartTextTests {
 
         #expect(!usual.contains("WHY NOT RUNNING") && !usual.contains("should run"))
         #expect(lines[0].hasSuffix("WHY NOT RUNNING"))
-        #expect(lines[1].contains("PoweredOff, should run") && lines[1].hasSuffix("It starts in a moment."))
+        #expect(lines[1].contains("PoweredOff, waiting to start") && lines[1].hasSuffix("It starts in a moment."))
         #expect(!lines[2].contains("should run"))
     }
 
@@ -38,7 +38,7 @@ struct AutostartTextTests {
         let waiting = lines(Self.machine("db01", cause: "Server alpha was powered off.", obstacle: "There is no room."))
         let failed = lines(Self.machine("db01", "Error", cause: "It failed.", obstacle: "It failed."))
 
-        #expect(waiting.contains("status             PoweredOff, should run"))
+        #expect(waiting.contains("status             PoweredOff, waiting to start"))
         #expect(waiting.contains("not started yet    There is no room."))
         #expect(waiting.contains("automatic start    on, order 1, next order 90s later"))
         #expect(failed.contains("cause              It failed.") && !failed.contains { $0.hasPrefix("not started yet") })

@@ -46,7 +46,7 @@ struct DeclareDeadTests {
             "\(unconfirmed)")
         #expect(other.status == 2, "\(other)")
         #expect(declared.status == 0 && declared.output.hasPrefix("charlie is declared dead."), "\(declared)")
-        #expect(waiting.contains("PoweredOff, should run") && waiting.contains("charlie was declared dead"), "\(waiting)")
+        #expect(waiting.contains("PoweredOff, waiting to start") && waiting.contains("charlie was declared dead"), "\(waiting)")
         #expect(moved.status == 0, "\(moved)")
         #expect(!lost.isEmpty)
         #expect(try ovm("vm", "show", "free").output.contains("Running"))

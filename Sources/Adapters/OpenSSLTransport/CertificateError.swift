@@ -41,12 +41,12 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .nameRefused(let name):
             """
             The name \(name.debugDescription) is neither an IP address nor a valid DNS name (letters, digits, hyphens and dots). \
-            Clients need a valid address for this server. Set one with `--query HOST:PORT`.
+            Repeat the command, and set a valid address for clients with `--query HOST:PORT`.
             """
         case .keyFileUnsafe(let path, let reason):
             """
             The private key \(path) \(reason). \
-            If other users can log in to this server, also create a new key, because they may have copied this one.
+            If other users can log in to this server, the key may have been copied. In that case, also create a new key.
             """
         case .fileFailed(let path, let operation, let errno):
             "The file \(path) cannot be used. `\(operation)` failed: \(SystemErrorText.text(of: errno)). Fix the cause, then try again."

@@ -58,9 +58,9 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .unknownServer(let identity):
             """
-            The remote server claims ID \(identity.serverID?.description ?? identity.uri), but its TLS key is not registered for that ID. \
-            If `ovm server ls -o wide` does not list that ID, the remote server must join the pool again. If the ID is listed, check that \
-            the remote server is the real owner of that ID.
+            The remote computer claims to be the server with ID \(identity.serverID?.description ?? identity.uri), but the pool does not \
+            accept its TLS key. If that computer is one of your servers, it must join the pool again. `ovm server ls -o wide` lists the \
+            pool's servers with their IDs.
             """
         case .authorityNotPresented:
             """

@@ -54,15 +54,15 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             """
         case .badConfiguration(let path, let reason):
             """
-            \(path) cannot be used, because \(reason). Correct the file, or restore it from a backup. Do not restore the other files in \
-            its directory.
+            \(path) cannot be used, because \(reason). Correct the file, or restore it from a backup. Never restore the whole data \
+            directory.
             """
         case .outdated(let path, let runs, let server):
             """
-            The data directory \(path) is an old copy. This server (\(server)) has lost recent changes to the pool.
+            The data directory \(path) is an old copy, so this server (\(server)) lacks the pool's recent changes.
               If the pool has other servers, run `ovm server remove \(server)` on one of them. \
             Then, on \(server), rename \(path) and run `ovm pool join`.
-              If \(server) is the only server, you can continue without the lost changes. To do so, run `rm \(runs)/runs`, then start the \
+              If \(server) is the only server, you can continue without those changes. To do so, run `rm \(runs)/runs`, then start the \
               agent.
             """
         case .noFreePort:

@@ -75,7 +75,7 @@ package struct RunCounter: Hashable, Sendable {
             throw .failed(
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
-                    If it was never restored, run `rm -f \(innerFile) \(outerFile)`. Otherwise, or if you are not sure, the server must \
+                    If you are sure that nobody restored the directory, run `rm -f \(innerFile) \(outerFile)`. Otherwise, the server must \
                     join the pool again. To do so, remove this server from the pool\(deletion), rename the data directory, and run `ovm \
                     pool join`.
                     """)

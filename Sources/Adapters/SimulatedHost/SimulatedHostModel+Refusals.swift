@@ -56,7 +56,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
             "A dump is possible only after the guest (domain \(number)) has crashed or shut down."
-        case .notSuspended(let number): "The operation needs a suspended domain, but domain \(number) is not suspended."
+        case .notSuspended(let number): "The guest (domain \(number)) was expected to be suspended, but is not."
         case .suspendCutShort(let number):
             """
             The agent exited before it had saved the memory. The guest (domain \(number)) continues to run.

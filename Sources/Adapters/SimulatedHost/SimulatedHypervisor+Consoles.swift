@@ -50,7 +50,7 @@ extension SimulatedHypervisor: ConsolePort {
             throw ConsoleFailure(error)
         }
         guard case .consoleLog(let bytes) = reply else {
-            throw ConsoleFailure(HypervisorError.invalidAnswer(reason: "it is not the requested console log"))
+            throw ConsoleFailure(HypervisorError.invalidAnswer(reason: "it does not match the request"))
         }
         guard let bytes else { throw .notRunning(cause: "The simulated host has no console log for the virtual machine.") }
         return Array(bytes.suffix(ConsoleLimits.logBytes))

@@ -73,7 +73,7 @@ package enum PeerFrameCoding {
         do {
             return try WirePeerFrame(frame).serializedBytes()
         } catch {
-            throw WireError("A message for another server could not be encoded (\(error)).")
+            throw WireError("The data could not be encoded for the network (\(error)).")
         }
     }
 

@@ -47,8 +47,9 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                If the pool has other servers, remove this server from the pool: run `ovm server remove NAME` on one of the others. Then \
-                rename the data directory here, and run `ovm pool join`.
+                If the pool has other servers, the damaged server can get a new copy from them. On a healthy server, run `ovm server \
+                remove NAME` with the name of the damaged server. On the damaged server, rename the data directory and run `ovm pool \
+                join`.
                 """
         )
     }

@@ -61,9 +61,9 @@ extension Agent {
         if server.storage != identity.storage {
             halt(
                 """
-                Server \(server.name) joined the pool with a different data directory. Start the agent with the original directory. If \
-                that directory is lost, run `ovm server remove \(server.name)` on another server. Then, on \(server.name), rename the data \
-                directory and run `ovm pool join`.
+                The agent of server \(server.name) is using the wrong data directory. Start the agent with the directory that was created \
+                when the server joined the pool. If that directory is lost, run `ovm server remove \(server.name)` on another server. \
+                Then, on \(server.name), rename the wrong directory and run `ovm pool join`.
                 """, &effects)
             return false
         }
@@ -128,8 +128,8 @@ extension Agent {
                     .warning,
                     """
                     The service \(restorer.name) is enabled on this server. It could start virtual machines outside the pool's control. \
-                    Disable the service now: `\(command)`. If it is still enabled when the agent next restarts or reconnects, the pool \
-                    will stop using this server.
+                    Disable the service now: `\(command)`. Otherwise, the pool will stop using this server when its agent next restarts or \
+                    reconnects to the pool.
                     """))
         }
     }

@@ -30,7 +30,7 @@ extension MachineStep {
         let failures = machine.awaitedStart?.failures ?? []
         guard machine.awaitedStart?.isGivenUp == true else {
             return endPlacement(
-                .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) Meanwhile, the pool will retry the start automatically.")
+                .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will retry the start automatically.")
             )
         }
         if failures.allSatisfy({ $0.cause == short }) {

@@ -168,9 +168,9 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                An earlier `ovm pool recover` has excluded server \(name) from the pool. Switch \(name) off, because virtual machines may \
-                still be running there. Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. To use \(name) again, \
-                rename its data directory and run `ovm pool join` there.
+                An earlier `ovm pool recover` has excluded server \(name) from the pool. Switch \(name) off, so that none of its virtual \
+                machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. To \
+                use \(name) again, rename its data directory and run `ovm pool join` there.
                 """
         }
         let start = "Make sure that the agent runs on server \(name) (`systemctl start ovm-agent`)"

@@ -77,7 +77,7 @@ extension VirtualMachine {
     /// Sends the running guest, once for each task.
     func nextSendStep(_ migration: MachineMigration, _ domain: DomainReport, _ attempts: Attempts, _ agent: AgentView) -> NextStep {
         if agent.isStopping, let task {
-            return .report(.failed(task, cause: "The agent of the source server is being stopped."))
+            return .report(.failed(task, cause: "The agent of the source server was shutting down."))
         }
         return once(
             .sendDomain(domain: domain.domain, transfer(migration, with: migration.target)), attempts,

@@ -55,7 +55,7 @@ extension VirtualMachine {
         let loss =
             placement.image == nil
             ? ""
-            : " The machine was resuming, and may have written to its disks. So its saved memory is no longer safe to use."
+            : " A resume was in progress, so the saved memory may no longer match the disks and cannot be used."
                 + " The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step

@@ -53,8 +53,8 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
         step.forgetImage(
-            failure.map { "Server \(name) could not delete the unused memory image. \($0)" }
-                ?? "Server \(name) has deleted the unused memory image from \(image.storage(servers)).")
+            failure.map { "Its saved memory is left over on \(image.storage(servers)). \($0)" }
+                ?? "Server \(name) has deleted the machine's saved memory from \(image.storage(servers)).")
         return step
     }
 
@@ -66,8 +66,8 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
             """
-            Its unused memory image may remain on \(image.storage(servers)), because the responsible server \
-            (\(servers[image.server].name)) \(event).
+            Server \(servers[image.server].name) \(event) before it could delete the machine's saved memory. That file may still be on \
+            \(image.storage(servers)).
             """
         )
         return step
@@ -108,8 +108,7 @@ extension MachineStep {
         guard server.isHeard else {
             return forgetImage(
                 """
-                Its unused memory image remains on \(image.storage(servers)), because the responsible server (\(server.name)) is \
-                unreachable.
+                Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable.
                 """
             )
         }

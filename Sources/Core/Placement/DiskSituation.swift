@@ -144,7 +144,7 @@ extension PlacementRefusal {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
-                return "Choose another disk for \(machine), or ask an administrator to make the disk available."
+                return "Choose another disk for \(machine), or ask an administrator to find the other machine and free the disk."
             }
             guard !holder.isSuspended else {
                 return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
@@ -155,13 +155,13 @@ extension PlacementRefusal {
                 """
         case .diskElsewhere(let path, _):
             return """
-                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server, restrict the machine to that server: `ovm \
-                vm set \(machine) --preferred SERVER`.
+                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server, run `ovm vm set \(machine) --preferred \
+                SERVER`. The machine then starts only on that server.
                 """
         case .diskServerUnknown(let path):
             return """
-                \(Self.adviceAboutSharing(path)) If only one server has the disk, restrict the machine to that server: \
-                `ovm vm set \(machine) --preferred SERVER`.
+                \(Self.adviceAboutSharing(path)) If only one server has the disk, run `ovm vm set \(machine) --preferred SERVER`. The \
+                machine then starts only on that server.
                 """
         case .seenOutside(let copy):
             return

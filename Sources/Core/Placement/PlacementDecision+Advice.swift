@@ -112,8 +112,8 @@ extension PlacementRefusal {
         case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
         case .storageNotSeen:
             return """
-                If the disk's file is in a storage folder that is not mounted, mount that folder. If the file is outside the pool's \
-                storage folders, import it with `ovm disk import`, and attach the new disk in place of the old one.
+                Check that the disk's storage is mounted. If the file is not on the pool's storage, import it with `ovm disk import`, and \
+                attach the new disk in place of the old one.
                 """
         case .domainTypeNotSupported(let type):
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
@@ -122,7 +122,7 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                To move the machine anyway, stop it, restrict it to \(server) (`ovm vm set \(machine) --preferred \(server)`), and start it.
+                To move the machine anyway, stop it, run `ovm vm set \(machine) --preferred \(server)`, and start it again.
                 """
         case .storageNotShared:
             return "To migrate \(machine), first replace that disk with a copy in a shared repository."

@@ -76,7 +76,7 @@ extension Server {
     package var refusalOfDeadBoot: String {
         """
         Server \(name) was declared dead while it was still running. Each of its virtual machines may now be running twice: on \(name) and \
-        on another server. Reboot \(name) to stop the copies there.
+        on another server. Reboot \(name) to stop all virtual machines on it.
         """
     }
 }

@@ -20,11 +20,11 @@ extension PoolState {
         var consequence = ""
         if missing > .zero {
             consequence = """
-                 Its virtual machines need \(reserved.memory), which is \(missing) more than is available. They keep running, but no \
-                others can start on the server until memory is free.
+                 That is \(missing) less than the machines on it need. They keep running, but no others can start there until memory is \
+                free.
                 """
         } else if former > .zero {
-            consequence = " The server is no longer short of memory. Its virtual machines need \(reserved.memory)."
+            consequence = " That is now enough for the machines on it, which need \(reserved.memory)."
         }
         if let time = facts.slowWriteTime {
             let milliseconds = time.wholeNanoseconds / 1_000_000

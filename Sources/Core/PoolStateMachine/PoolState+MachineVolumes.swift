@@ -27,7 +27,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The new \(volume.mention) cannot be created with a virtual machine. To create a disk instead, set its `kind` to `disk`.
+                    The request for a new virtual machine cannot also create the \(volume.mention). If you want a disk, set `kind` to \
+                    `disk`.
                     """)
             }
         }

@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                At most \(PoolLimits.releasedPaths) paths can be open to all users. Add fewer paths, or remove some from the list first: \
-                `ovm pool set --unrelease PATH`.
+                The pool allows at most \(PoolLimits.releasedPaths) paths for `--release`. Enter fewer paths, or undo an earlier \
+                `--release` first: `ovm pool set --unrelease PATH`.
                 """)
         }
     }

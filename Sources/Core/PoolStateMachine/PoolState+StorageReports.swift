@@ -158,8 +158,8 @@ extension StorageFindings {
         guard names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
             return
                 """
-                The name of the machine or of a disk image is longer than \(PoolLimits.factBytes) bytes. Unpack the OVA file, and upload \
-                its disk images.
+                The OVA file contains a machine or a disk image whose name is longer than \(PoolLimits.factBytes) bytes. Unpack the file, \
+                and upload its disk images.
                 """
         }
         guard members.count <= PoolLimits.packageMembers else {

@@ -45,7 +45,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed), because that is possible only for \(other). Set the request's field `kind` to \
+            \(kind.subject(name)) cannot be \(deed). If you want \(other) instead, set the request's field `kind` to \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
@@ -70,8 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) is not a disk yet, so it cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be copied to \(definition.kind.nounWithArticle). The copy must also be \
-                    \(original.kind == .iso ? "an ISO file" : "a disk").
+                    The copy of \(original.mention) must be \(original.kind == .iso ? "an ISO file" : "a disk"), not \
+                    \(definition.kind.nounWithArticle).
                     """)
         }
         let wanted = size ?? original.size

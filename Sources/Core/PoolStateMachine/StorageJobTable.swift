@@ -31,7 +31,7 @@ struct StorageJobTable: Sendable {
     /// The first index that differs from the other table's, as a sentence. For tests and simulation.
     func difference(from other: StorageJobTable) -> String? {
         byServer == other.byServer && waiting == other.waiting && readers == other.readers
-            ? nil : "The indexes of the storage jobs are wrong."
+            ? nil : "The lookup tables for storage jobs do not match the jobs."
     }
 }
 

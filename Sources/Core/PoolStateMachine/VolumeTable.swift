@@ -93,9 +93,9 @@ package struct VolumeTable: Sendable {
 
     /// The first index that differs from the other table's, as a sentence. For tests and simulation.
     func difference(from other: VolumeTable) -> String? {
-        if byName != other.byName { return "The index of volume names is wrong." }
-        if byPath != other.byPath { return "The index of volume paths is wrong." }
-        if byRepository != other.byRepository { return "The index of the repositories' volumes is wrong." }
+        if byName != other.byName { return "The lookup table for volume names is wrong." }
+        if byPath != other.byPath { return "The lookup table for volume paths is wrong." }
+        if byRepository != other.byRepository { return "The lookup table for the volumes of each repository is wrong." }
         if reserved != other.reserved { return "The stored reservations of the repositories differ from the computed ones." }
         if byGroup != other.byGroup { return "The stored disk usage of a group differs from the computed usage." }
         if digest != other.digest { return "The stored digest of the volumes differs from the computed digest." }

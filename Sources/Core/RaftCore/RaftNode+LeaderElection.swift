@@ -387,8 +387,9 @@ extension RaftNode {
         guard role == .leader, let write = storage.oldestSequence, leading.noticedStall != write else { return }
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
-            let fault = "This server cannot write to its data directory, because the disk does not respond. Check the disk."
-            return effects.append(.notice("\(fault) No other server can take over as master, because this is the only voting server."))
+            let fault = "This server cannot write to its data directory, because the disk does not respond."
+            return effects.append(
+                .notice("\(fault) It is the only voting server, so no other server can take over as master. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
         beginTransfer(to: target, stepsDown: true)

@@ -105,7 +105,7 @@ export const serverStatus = look(SERVER_STATUSES);
 export const taskStatus = look(TASK_STATUSES);
 export const storageStatus = look(STORAGE_STATUSES);
 const plainMachineStatus = look(MACHINE_STATUSES);
-const SHOULD_RUN = { word: "Off, should run", symbol: "clock", tone: "warn" };
+const SHOULD_RUN = { word: "Off, waiting to start", symbol: "clock", tone: "warn" };
 
 export const machineStatus = (machine) =>
   machine.status === "PoweredOff" && machine.obstacle ? SHOULD_RUN : plainMachineStatus(machine.status);

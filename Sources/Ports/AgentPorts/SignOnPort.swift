@@ -135,10 +135,10 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     package var cure: String {
         switch self {
         case .absent: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
-        case .notConfigured: "Ask an administrator to correct sso.json. Until then, log in with a password: `ovm login`."
+        case .notConfigured: "Ask an administrator to correct sso.json. Until this is fixed, log in with a password: `ovm login`."
         case .unavailable: "Try again later, or log in with a password: `ovm login`."
         case .unsuitable:
-            "Ask an administrator to check sso.json and the identity provider. Until then, log in with a password: `ovm login`."
+            "Ask an administrator to check sso.json and the identity provider. Until this is fixed, log in with a password: `ovm login`."
         case .refused: "Log in again. If that fails, ask an administrator for help."
         case .mismatched(_, let cure): cure
         case .tooMany: "Try again in a few seconds."

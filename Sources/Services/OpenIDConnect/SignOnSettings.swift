@@ -53,7 +53,7 @@ package struct SignOnSettings: Codable, Hashable, Sendable {
         guard let keys = JSONValue.object(in: bytes)?.keys else { throw Self.failure("it does not contain a JSON object") }
         let known = CodingKeys.allCases.map(\.rawValue)
         if let unknown = keys.filter({ !known.contains($0) }).min() {
-            throw Self.failure("`\(unknown.prefix(40))` is not the name of a setting. Check the spelling, including upper and lower case")
+            throw Self.failure("it has the unknown setting `\(unknown.prefix(40))`. Check the spelling, including upper and lower case")
         }
         do {
             self = try APIJSON.decode(SignOnSettings.self, from: Data(bytes))

@@ -201,7 +201,7 @@ extension PeerNetwork: TransferPort {
         let others = connections.values.filter { $0.transfer != nil }
         connections[id]?.transfer = attempt
         guard others.count < configuration.limits.transfers else {
-            return refuse(id, stream, "The target server has reached its limit of \(configuration.limits.transfers) incoming migrations.")
+            return refuse(id, stream, "The limit of \(configuration.limits.transfers) incoming migrations was reached.")
         }
         guard !others.contains(where: { $0.transfer == attempt && $0.server == server }) else {
             return refuse(id, stream, "The source server had opened a second connection for the same migration.")

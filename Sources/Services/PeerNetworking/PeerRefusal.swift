@@ -28,17 +28,17 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, let name):
-            "server \(name) reports that an earlier `ovm pool recover` has excluded this agent from the pool"
+            "an earlier `ovm pool recover` has excluded this server from the pool (reported by server \(name))"
         case .anotherGeneration(false, let name):
             """
-            server \(name) was excluded from the pool by an earlier `ovm pool recover`. For the steps to rejoin, run `journalctl -u \
-            ovm-agent` on \(name)
+            server \(name) was excluded from the pool by an earlier `ovm pool recover`. The agent on \(name) has logged how to rejoin: run \
+            `journalctl -u ovm-agent` there
             """
         case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
         case .unreadableFrame(let reason): "the other side sent an unreadable message. \(reason)"
-        case .introducedWrongly: "the other side sent an unexpected message, or claimed to be a different server"
+        case .introducedWrongly: "the other side sent an unexpected message, or gave a false identity"
         case .tooManyConsoles: "too many consoles are open"
         case .tooOld(let version, let oldest):
             "the other agent uses protocol version \(version), but this agent needs \(oldest) or later. Update the other agent"

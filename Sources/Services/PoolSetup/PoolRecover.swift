@@ -120,9 +120,9 @@ extension PoolRecover {
             Recover the pool only if at least half of the voting servers are permanently lost.
 
             If several servers are left, recover only on the one with the newest data.
-              The newest data has the highest term. If the terms are equal, it has the highest index.
+              Each server shows two numbers, a term and an index. The highest term wins. If the terms are equal, the highest index wins.
             This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
-            To see the numbers of another server, run `ovm pool recover` there. An empty answer at its prompt changes nothing.
+            To see the numbers of another server, run `ovm pool recover` there. Then cancel at its prompt by pressing Enter.
 
             If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.
               Changes that are stored only on the other servers (\(others)) will be lost.

@@ -85,10 +85,10 @@ private struct ForeignFormat {
         ForeignFormat("CD001".utf8, at: 0x8001, "is an ISO file", "Upload it with `ovm iso upload`."),
         ForeignFormat("# Disk Descr".utf8, manyFiles, convertAll),
         ForeignFormat("COWD".utf8, manyFiles, convertAll),
-        ForeignFormat([0x7F, 0x10, 0xDA, 0xBE], at: 0x40, "is a disk image of VirtualBox (VDI)", convert),
-        ForeignFormat("QED".utf8 + [0], "is a QED disk image", convert),
-        ForeignFormat("WithoutFreeSpace".utf8, "is a disk image of Parallels", convert),
-        ForeignFormat("WithouFreSpacExt".utf8, "is a disk image of Parallels", convert),
+        ForeignFormat([0x7F, 0x10, 0xDA, 0xBE], at: 0x40, "has the unsupported format VDI (VirtualBox)", convert),
+        ForeignFormat("QED".utf8 + [0], "has the unsupported format QED", convert),
+        ForeignFormat("WithoutFreeSpace".utf8, "has the unsupported format of Parallels", convert),
+        ForeignFormat("WithouFreSpacExt".utf8, "has the unsupported format of Parallels", convert),
         ForeignFormat("<?xml".utf8, "is an XML file, not a disk image", "Upload the disk image, or the whole machine as one OVA file."),
     ]
 }

@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. Run `ovm storage ls` to see whether a repository already uses \
-                this folder. If none does, delete the file and try again. If one does, get its UUID with `ovm storage show NAME`. Then \
-                repair the file, which must contain only {"identity": "UUID"}.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` shows no repository in this folder, delete \
+                the file and try again. Otherwise, replace the file's content with {"identity": "UUID"}. For UUID, insert the value that \
+                `ovm storage show` prints for that repository.
                 """)
         }
         return identity
@@ -94,8 +94,9 @@ struct FolderEngine: FileEngine {
         guard let file = VolumeFile(file) else {
             throw .other(
                 """
-                "\(file)" is not a valid path for a disk or an ISO file. A path can have at most \(VolumeFile.deepest) parts. Each part \
-                must be a plain name of at most \(VolumeFile.longestName) bytes that does not begin with a dot.
+                "\(file)" is not a valid path for a disk or an ISO file. File and folder names must not be empty, begin with a dot or \
+                contain control characters. A path can have at most \(VolumeFile.deepest) names, with at most \(VolumeFile.longestName) \
+                bytes each.
                 """
             )
         }

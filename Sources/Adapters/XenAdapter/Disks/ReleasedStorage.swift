@@ -25,7 +25,11 @@ package struct ReleasedStorage: Sendable {
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
-                    cause: "The disk \(path) must be a regular file, because it is in a folder that is open to all users.",
+                    cause:
+                        """
+                        The disk \(path) is not a regular file. Only regular files are allowed as disks in a folder that all accounts may \
+                        use.
+                        """,
                     cure: "If the disk is a block device, ask an administrator to attach it by its path in /dev.")
             }
         }

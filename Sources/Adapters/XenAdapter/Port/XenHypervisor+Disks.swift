@@ -75,8 +75,9 @@ extension XenHypervisor {
             guard now - reported >= Self.slowness else { return }
             log.warning(
                 """
-                Domain \(domain) has ended, but its last disk writes have not reached the storage yet. The virtual machine \
-                cannot start until these writes are saved. Check the storage. If the storage does not recover, restart this server.
+                Domain \(domain) has ended, but its last disk writes have not reached the storage yet. The virtual machine cannot start \
+                until these writes are saved. Check the storage. If the storage does not recover, restart the server that logged this \
+                warning.
                 """)
             return
         }

@@ -29,7 +29,8 @@ extension ConfigurationParser {
             let length = byte == UInt8(ascii: "u") ? 4 : 8
             try append(digits: length...length, radix: 16, asScalar: true, startedAt: position, to: &bytes)
         default:
-            warnings.add("A backslash starts an unknown escape sequence, which xl would refuse. Double the backslash.", at: position)
+            warnings.add(
+                "This escape sequence is unknown, and xl would refuse it. For a plain backslash, write two backslashes.", at: position)
             bytes.append(UInt8(ascii: "\\"))
         }
     }

@@ -17,8 +17,8 @@ extension PoolClient {
         guard let own = try await accounts().accounts.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
-                    Specify which account you mean. You are using the server's own credentials, which belong to no account. \
-                    `ovm account ls` lists the accounts.
+                    You are using the server's own credentials, which belong to no account. Add an account name to the command. `ovm \
+                    account ls` lists the accounts.
                     """)
         }
         return own

@@ -82,7 +82,7 @@ struct Attempts {
             record(cause, at: address)
             doubt = told
         case .tooLarge(let limit):
-            let cause = "The answer of \(address) is longer than \(limit) bytes."
+            let cause = "ovm discarded the answer of \(address), because it exceeds the limit of \(limit) bytes."
             throw isReading ? .badAnswer(cause: cause, cure: nil) : .outcomeUnknown(cause: cause)
         case .cancelled:
             throw .cancelled

@@ -16,7 +16,7 @@ package struct OlderState: Hashable, Sendable {
     /// One line for the user.
     package var sentence: String {
         let told = age.map { " and is \(Self.text(of: $0)) old." } ?? " and may be out of date."
-        return "No Server Pool Master can be reached. The data comes from server \(server)\(told)"
+        return "No Server Pool Master can be reached. This output comes from server \(server)\(told)"
     }
 
     private static func text(of age: Duration) -> String {

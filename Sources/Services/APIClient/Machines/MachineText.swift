@@ -162,9 +162,9 @@ package enum MachineText {
         let servers = (machine.seenOn ?? []).map(\.server)
         var words = [machine.status]
         if !servers.isEmpty {
-            words.append("but runs outside the pool's control on \(servers.joined(separator: " and "))")
+            words.append("an unmanaged copy runs on \(servers.joined(separator: " and "))")
         } else if machine.obstacle != nil {
-            words.append("should run")
+            words.append("waiting to start")
         }
         if machine.locked { words.append("locked") }
         return words.joined(separator: ", ")

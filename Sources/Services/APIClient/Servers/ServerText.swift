@@ -91,13 +91,15 @@ package enum ServerText {
             let answer: String = machine.obstacle.map { "No. \($0)" } ?? "Yes."
             table.add([machine.name, machine.status, answer])
         }
-        let count = server.machineCount == 1 ? "1 virtual machine is" : "\(server.machineCount) virtual machines are"
-        let which = stuck < machines.count ? "\(stuck) of them" : stuck == 1 ? "It" : "They"
-        let others = stuck == 0 ? " and can run on other servers" : ". \(which) cannot move, because no other server is suitable"
+        let count = server.machineCount == 1 ? "1 virtual machine" : "\(server.machineCount) virtual machines"
+        let which = stuck < machines.count ? "For \(stuck) of them, no" : "No"
+        let outlook = stuck == 0 ? "Other servers are suitable." : "\(which) other server is suitable."
         let advice =
             machines.first { $0.obstacle != nil }.map { "For advice, run `ovm vm migrate \($0.name) --check`." }
             ?? "To move a running machine, run `ovm vm migrate NAME`."
-        return TextBlocks(["\(name) is in maintenance. \(count) still there\(others).\n", table, TextTable.printable(advice) + "\n"])
+        return TextBlocks([
+            "Server \(name) is in maintenance, but still has \(count). \(outlook)\n", table, TextTable.printable(advice) + "\n",
+        ])
     }
 
     private static func add(_ facts: ServerFactsDocument, to list: inout PropertyList) {

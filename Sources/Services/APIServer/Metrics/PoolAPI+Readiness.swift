@@ -14,7 +14,7 @@ extension PoolAPI {
     /// balancer sends no requests to any server while it waits.
     func readiness() async throws(APIRefusal) -> APIReply {
         let present = await pool.read(.stale, seenBy: .nothing) { state, _ in state.pool != nil }
-        guard case .value(let isFounded, let context) = present else { throw Self.notReady("its agent does not handle requests") }
+        guard case .value(let isFounded, let context) = present else { throw Self.notReady("its agent has stopped handling requests") }
         // This check comes first. A load balancer must choose another server while this agent still answers.
         guard !context.isStopping else { throw Self.notReady("its agent is stopping") }
         guard isFounded else { throw Self.notReady("it has not received the pool's state yet") }

@@ -178,7 +178,8 @@ extension PoolStateDocument {
     init(_ state: PoolView, _ page: PoolStatePage, base: PoolView?, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
         guard let pool = state.pool else {
             throw APIRefusal(
-                .notFound, cause: "The pool did not exist yet at index \(state.appliedIndex).", cure: "Request a later index.")
+                .notFound, cause: "Log entry \(state.appliedIndex) is from before the pool was created.", cure: "Request a later log entry."
+            )
         }
         let changes = base.map { MachineChanges(from: $0, to: state) }
         let parts = try PoolStateParts(state, changes?.changed ?? state.machinesInOrder, page, master: master)

@@ -197,9 +197,8 @@ private struct VolumeNames: Sendable {
         }
         throw APIRefusal(
             .conflict,
-            cause: "The pool found no free name for the new disk. "
-                + "It tried \"\(beginning)-\(word)1\", \"\(beginning)-\(word)2\" and so on.",
-            cure: "List the disks with `ovm disk ls`, and delete those that you no longer need.")
+            cause: "The pool cannot name the new disk, because all names such as \"\(beginning)-\(word)1\" are taken.",
+            cure: "Delete a disk with such a name if you no longer need it. `ovm disk ls` lists the disks.")
     }
 }
 

@@ -131,8 +131,8 @@ struct AccountCommand: AsyncParsableCommand {
                 If you name someone else's account, the command prints the new token. \
                 With --pool-file, the command writes the token to a new pool file instead.
 
-                If you replace your own token, the result depends on how you are logged in. After `ovm login`, the command prints the new \
-                token and logs you out. Otherwise, the command saves the new token in your pool file.
+                You can also replace your own token. If you logged in with `ovm login`, the command prints the new token and logs you out. \
+                Otherwise, the command saves the new token in your pool file.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

@@ -49,7 +49,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. Tag changes up to and including event \(index) are no longer stored.\n
+                        This list is incomplete. The pool no longer stores the events about tags with number \(index) or lower.\n
                         """
                     )
                 }
@@ -103,8 +103,8 @@ struct EventFilterOptions: ParsableArguments {
     var object: String?
     @Option(
         help: ArgumentHelp(
-            "Only events caused by an account (anna), a server (server/alpha), or the pool itself (master/).",
-            valueName: "principal"))
+            "Only events caused by an account (--by anna), a server (--by server/alpha), or the pool itself (--by master/).",
+            valueName: "who"))
     var by: String?
     @Option(help: ArgumentHelp("Only events of these kinds (see the column EVENT), such as vm-placed,vm-stopping.", valueName: "kinds"))
     var kind: String?

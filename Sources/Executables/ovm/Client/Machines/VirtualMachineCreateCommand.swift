@@ -116,8 +116,8 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With a template, the sizes apply to the copied disks, in order. Extra sizes add new disks. List the sizes before any disk \
-                names.
+                With --template, the first size applies to the copy of the template's first disk, and so on. Each further size adds an \
+                empty disk. List the sizes before any disk names.
                 """,
             valueName: "size"),
         completion: .diskNames)
@@ -130,7 +130,8 @@ struct MachinePartsArguments: ParsableArguments {
             valueName: "bridge"))
     var network: [String] = []
     @Option(
-        help: ArgumentHelp("The repository for new disks (default: the pool chooses one with enough space).", valueName: "name"),
+        help: ArgumentHelp(
+            "The repository for the disks that this command creates (default: the pool chooses one with enough space).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
 

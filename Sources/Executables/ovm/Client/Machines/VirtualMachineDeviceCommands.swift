@@ -20,8 +20,8 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
                 FORMAT is the disk's format, such as `raw` or `qcow2`. DEVICE is the device name in the guest, such as `xvdb`. MODE is `r` \
                 (read-only), `w` (read and write) or `w!` (see below). You can also use any entry from the `disk` list of a vm.cfg.
 
-                You can attach a disk while the virtual machine runs, if its server can access the disk. The command rewrites the vm.cfg, \
-                which removes any comments from it.
+                You can attach a disk to a running virtual machine if the machine's server can access the disk. The command rewrites the \
+                vm.cfg, which removes any comments from it.
 
                 Two running virtual machines can share a disk only if both attach it read-only, or if both use the access mode `w!`. The \
                 mode `w!` allows shared writes, for cluster file systems.

@@ -7,7 +7,7 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the virtual machines.",
         discussion: """
-            The status "PoweredOff, should run" means that a power cut stopped the virtual machine. The pool will restart it \
+            The status "PoweredOff, waiting to start" means that a power cut stopped the virtual machine. The pool will restart it \
             automatically. The last column shows what the restart is waiting for.
 
               ovm vm ls

@@ -5,7 +5,7 @@ import ArgumentParser
 /// The place and the group of a new disk.
 struct VolumePlaceArguments: ParsableArguments {
     @Option(
-        help: ArgumentHelp("The repository for new disks (default: chosen automatically).", valueName: "name"),
+        help: ArgumentHelp("The repository for the disks that this command creates (default: chosen automatically).", valueName: "name"),
         completion: .repositoryNames)
     var repository: String?
     @Option(
