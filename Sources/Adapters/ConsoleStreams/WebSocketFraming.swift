@@ -74,7 +74,7 @@ package final class WebSocketFraming: ChannelDuplexHandler {
             return refuse(.protocolError, "The console connection received invalid data (wrong WebSocket masking).", context)
         }
         guard !frame.rsv1, !frame.rsv2, !frame.rsv3 else {
-            return refuse(.protocolError, "The console connection received a WebSocket frame with reserved bits.", context)
+            return refuse(.protocolError, "The console connection received an invalid WebSocket frame (reserved bits are set).", context)
         }
         switch frame.opcode {
         case .binary, .text, .continuation: takeData(frame, context)

@@ -55,7 +55,10 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
         case .configurationRefused(let error):
             error.message
         case .authoritiesUnreadable(let path, let queue):
-            "The trusted CA certificates cannot be read from \(path)\(queue.clause). Check that this path is a readable PEM file."
+            """
+            The trusted CA certificates cannot be read from \(path)\(queue.clause). The setting `authorities` in sso.json must name a \
+            readable PEM file.
+            """
         case .libraryFailed(let operation, let queue):
             "OpenSSL failed while \(operation)\(queue.clause)."
         }

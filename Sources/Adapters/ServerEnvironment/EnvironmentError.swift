@@ -54,8 +54,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             """
         case .badConfiguration(let path, let reason):
             """
-            \(path) cannot be used, because \(reason). Correct the file, or restore it from a backup. Never restore the whole data \
-            directory.
+            \(path) cannot be used, because \(reason). Correct the file, or restore this one file from a backup.
             """
         case .outdated(let path, let runs, let server):
             """

@@ -59,7 +59,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .notSuspended(let number): "The guest (domain \(number)) was expected to be suspended, but is not."
         case .suspendCutShort(let number):
             """
-            The agent exited before it had saved the memory. The guest (domain \(number)) continues to run.
+            The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run.
             """
         case .noSuchImage(let path):
             "The memory image \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."

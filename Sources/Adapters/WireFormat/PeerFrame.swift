@@ -66,7 +66,7 @@ package enum PeerFrameCoding {
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
-            throw WireError("This server cannot pass on pool data that a newer version of ovm has written. Update ovm on this server.")
+            throw WireError("This server's version of ovm is too old to forward the pool data in the message. Update ovm on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

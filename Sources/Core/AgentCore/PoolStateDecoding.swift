@@ -47,9 +47,8 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                If the pool has other servers, the damaged server can get a new copy from them. On a healthy server, run `ovm server \
-                remove NAME` with the name of the damaged server. On the damaged server, rename the data directory and run `ovm pool \
-                join`.
+                If the pool has other servers, get a new copy of the pool data from them. To do so, run `ovm server remove NAME` on a \
+                healthy server, with this server's name. Then, on this server, rename the data directory and run `ovm pool join`.
                 """
         )
     }

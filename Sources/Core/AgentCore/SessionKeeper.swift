@@ -63,7 +63,7 @@ extension Agent {
                 """
                 The agent of server \(server.name) is using the wrong data directory. Start the agent with the directory that was created \
                 when the server joined the pool. If that directory is lost, run `ovm server remove \(server.name)` on another server. \
-                Then, on \(server.name), rename the wrong directory and run `ovm pool join`.
+                Then, on \(server.name), move the current data directory aside and run `ovm pool join`.
                 """, &effects)
             return false
         }
@@ -128,8 +128,8 @@ extension Agent {
                     .warning,
                     """
                     The service \(restorer.name) is enabled on this server. It could start virtual machines outside the pool's control. \
-                    Disable the service now: `\(command)`. Otherwise, the pool will stop using this server when its agent next restarts or \
-                    reconnects to the pool.
+                    Disable the service now: `\(command)`. If it is still enabled when the agent next restarts or reconnects, the pool \
+                    will stop using this server.
                     """))
         }
     }

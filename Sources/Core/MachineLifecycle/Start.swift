@@ -39,7 +39,7 @@ extension VirtualMachine {
         }
         guard server.isHeard else { return step }
         if former.end != nil || step.machine.placement?.order?.status != nil {
-            if wasUnknown { step.explain("Its status was Unknown until server \(server.name) became reachable again.") }
+            if wasUnknown { step.explain("Server \(server.name) is reachable again and continues the operation.") }
         } else if wasUnknown {
             let state = isPaused ? "It reports that the guest is paused." : "The virtual machine kept running."
             step.explain("Server \(server.name) is reachable again. \(state)")
@@ -104,7 +104,7 @@ extension VirtualMachine {
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "A suspend or migration failed, and afterwards the guest could not be made to run again. \(failure)"
+                "A suspend or migration failed, and the guest did not continue afterwards. \(failure)"
             )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }

@@ -53,7 +53,7 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
         step.forgetImage(
-            failure.map { "Its saved memory is left over on \(image.storage(servers)). \($0)" }
+            failure.map { "The file with its saved memory could not be deleted. \($0)" }
                 ?? "Server \(name) has deleted the machine's saved memory from \(image.storage(servers)).")
         return step
     }
@@ -66,8 +66,7 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
             """
-            Server \(servers[image.server].name) \(event) before it could delete the machine's saved memory. That file may still be on \
-            \(image.storage(servers)).
+            The file with its saved memory may be left on \(image.storage(servers)), because server \(servers[image.server].name) \(event).
             """
         )
         return step

@@ -166,7 +166,7 @@ extension PlacementRefusal {
         case .seenOutside(let copy):
             return
                 """
-                To stop the copy that runs outside the pool's control, run `xl shutdown \(copy.domain)` on server \(copy.name). Then try \
+                Stop the domain that runs outside the pool's control: run `xl shutdown \(copy.domain)` on server \(copy.name). Then try \
                 again.
                 """
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)

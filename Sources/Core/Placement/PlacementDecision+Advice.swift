@@ -30,7 +30,7 @@ extension PlacementDecision {
         let cure = refused.sorted { ($0.refusal.rank, $0.refusal.shortage, $0.server) < ($1.refusal.rank, $1.refusal.shortage, $1.server) }
             .lazy.compactMap { $0.refusal.cure(on: $0.server, for: machine, status) }.first
         guard refused.contains(where: { $0.refusal == .notPreferred }) else {
-            return cure ?? "The pool needs another server. To create a join token for a new server, run `ovm pool token create`."
+            return cure ?? "Add another server to the pool. To create a join token for the new server, run `ovm pool token create`."
         }
         let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
         // The other advice may discard the memory image. A suspended machine gets it only when all servers are allowed.
@@ -125,7 +125,7 @@ extension PlacementRefusal {
                 To move the machine anyway, stop it, run `ovm vm set \(machine) --preferred \(server)`, and start it again.
                 """
         case .storageNotShared:
-            return "To migrate \(machine), first replace that disk with a copy in a shared repository."
+            return "To migrate \(machine), first replace its local disks with copies in a shared repository."
                 + " `ovm storage ls` lists the repositories."
         case .withoutRole:
             return "The pool needs a server with the role `vm`. To create a join token for a new server, run `ovm pool token create`."

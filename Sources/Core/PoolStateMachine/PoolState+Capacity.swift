@@ -20,8 +20,8 @@ extension PoolState {
         var consequence = ""
         if missing > .zero {
             consequence = """
-                 That is \(missing) less than the machines on it need. They keep running, but no others can start there until memory is \
-                free.
+                 Its virtual machines need \(reserved.memory), which is \(missing) more than is available. They keep running, but no \
+                others can start on the server until memory is free.
                 """
         } else if former > .zero {
             consequence = " That is now enough for the machines on it, which need \(reserved.memory)."

@@ -54,8 +54,7 @@ extension PoolState {
         } else {
             cure =
                 """
-                Ask an administrator to make this change, or to allow all users to attach the files in the disk's folder (`ovm pool set \
-                --release FOLDER`).
+                Ask an administrator to make this change, or to allow the disk's folder for all users (`ovm pool set --release FOLDER`).
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")

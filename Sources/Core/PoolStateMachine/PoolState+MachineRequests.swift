@@ -146,13 +146,13 @@ extension PoolState {
             guard case .score(let score) = verdict.finding else { return nil }
             return ("\(score.smallest / 10_000) %", verdict.name)
         }
-        let others = scores.dropFirst().map { "\($0.share) on \($0.server)" }
-        let comparison = others.isEmpty ? "" : ". Another choice would have left \(others.joined(separator: " or "))"
+        let others = scores.dropFirst().map { "\($0.share) would stay free on \($0.server)" }
+        let comparison = others.isEmpty ? "" : ". For comparison, \(Self.enumeration(others))"
         let flaws = shown.verdicts.first.map { best in
             best.brokenRules.map { ". Choosing \(best.name) breaks \($0.breach(on: best.name))" }
         }
         let broken = flaws?.joined() ?? ""
-        return "At least \(scores.first?.share ?? "0 %") of each of that server's resources will stay free\(comparison)\(broken)"
+        return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken)"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.

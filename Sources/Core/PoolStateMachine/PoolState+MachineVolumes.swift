@@ -27,8 +27,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The request for a new virtual machine cannot also create the \(volume.mention). If you want a disk, set `kind` to \
-                    `disk`.
+                    Only disks and ISO files can be created together with a virtual machine. Create the \(volume.mention) in a separate \
+                    request.
                     """)
             }
         }

@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The pool allows at most \(PoolLimits.releasedPaths) paths for `--release`. Enter fewer paths, or undo an earlier \
-                `--release` first: `ovm pool set --unrelease PATH`.
+                The list of folders that all users may use would exceed its limit of \(PoolLimits.releasedPaths). Add fewer folders, or \
+                remove one from the list: `ovm pool set --unrelease PATH`.
                 """)
         }
     }

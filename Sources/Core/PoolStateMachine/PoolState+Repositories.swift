@@ -73,7 +73,7 @@ extension PoolState {
         store(Repository(id: id, name: definition.name, place: definition.place, job: newTask))
         note(
             entry, .repository, definition.name.text, .repositoryAdded,
-            "Repository \"\(definition.name)\" is being added in \(definition.place.words).")
+            "Repository \"\(definition.name)\" (\(definition.place.words)) is being added to the pool.")
         return beginJob(
             .prepareRepository, about: .repository(id), named: definition.name.text, nil, [.prepare(id)], onlyServer: server?.id, entry)
     }

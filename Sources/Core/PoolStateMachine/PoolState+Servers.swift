@@ -67,7 +67,7 @@ extension PoolState {
         server.death = nil
         server.boot = hello.boot
         server.run = hello.run
-        endMigrations(with: server, event: "interrupted the migration, because its agent was restarted", wasBooted: wasBooted, entry)
+        endMigrations(with: server, event: "was disconnected, because its agent was restarted", wasBooted: wasBooted, entry)
         let isBoundNow = server.hardware == nil && hello.hardware != nil
         server.hardware = server.hardware ?? hello.hardware
         server.facts = hello.facts
@@ -126,7 +126,7 @@ extension PoolState {
         let obstacle = PoolLimits.bounded(obstacle)
         guard server.isSessionOpen || server.obstacle != obstacle else { return .none }
         if server.isSessionOpen {
-            endMigrations(with: server, event: "interrupted the migration, because its agent was restarted", wasBooted: false, entry)
+            endMigrations(with: server, event: "was disconnected, because its agent was restarted", wasBooted: false, entry)
         }
         servers[id]?.isSessionOpen = false
         servers[id]?.obstacle = obstacle
@@ -380,8 +380,7 @@ extension PoolState {
         }
         if let taken = active.first(where: { $0.peerAddress == joiner.peerAddress || $0.queryAddress == joiner.queryAddress }) {
             let (address, option) = taken.peerAddress == joiner.peerAddress ? (taken.peerAddress, "address") : (taken.queryAddress, "query")
-            throw Refused(
-                .serverNameTaken, "Server \(taken.name) already uses \(address). Join with `--\(option) HOST:PORT` and another address.")
+            throw Refused(.serverNameTaken, "Server \(taken.name) already uses \(address). Join with a different `--\(option) HOST:PORT`.")
         }
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
             throw Refused(

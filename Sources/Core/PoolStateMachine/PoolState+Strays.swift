@@ -128,12 +128,12 @@ extension PoolState {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
         let end = """
-            A copy of virtual machine \(machine.name) was running outside the pool's control (domain \(stray.domain) on server \
-            \(server.name)). That copy has stopped.
+            Virtual machine \(machine.name) was running outside the pool's control, as domain \(stray.domain) on server \(server.name). \
+            That domain has stopped.
             """
         let result =
             machine.placement.map { "The machine is now only on server \(directory[$0.server].name)." }
-            ?? "It no longer prevents a start of the machine."
+            ?? "You can start the machine again."
         note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }
 }

@@ -86,7 +86,10 @@ extension PoolState {
             let news =
                 isApproved
                 ? "Template \"\(name)\" is now approved, so every account may use it."
-                : "Template \"\(name)\" is no longer approved. Only its owner, its group and managers can use it now."
+                : """
+                Template "\(name)" is no longer approved for all accounts. Now only its owner, members of its group, and accounts with the \
+                role `manager` can use it.
+                """
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:

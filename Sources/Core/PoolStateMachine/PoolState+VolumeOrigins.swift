@@ -70,8 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) is not a disk yet, so it cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    The copy of \(original.mention) must be \(original.kind == .iso ? "an ISO file" : "a disk"), not \
-                    \(definition.kind.nounWithArticle).
+                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle). Choose \
+                    \(original.kind == .iso ? "a disk" : "an ISO file") as the source.
                     """)
         }
         let wanted = size ?? original.size

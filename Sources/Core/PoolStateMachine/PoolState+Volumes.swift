@@ -169,7 +169,10 @@ extension PoolState {
         let news =
             isApproved
             ? "\(volume.subject) is now approved, so every account may use it."
-            : "\(volume.subject) is no longer approved. Only its owner, its group and managers can use it now."
+            : """
+            \(volume.subject) is no longer approved for all accounts. Now only its owner, members of its group, and accounts with the role \
+            `manager` can use it.
+            """
         note(entry, volume, .volumeChanged, news)
     }
 

@@ -62,6 +62,6 @@ extension RaftNode {
         {
             emit(.timeoutNow, to: target)
         }
-        stepDown(because: "it no longer has a vote in the pool")
+        stepDown(because: "it is no longer a voting server")
     }
 }

@@ -283,7 +283,7 @@ extension RaftNode {
         var last = previousTerm
         for entry in entries {
             guard entry.index == index.next else { return "the log entries have a gap after entry \(index)" }
-            guard entry.term >= last else { return "log entry \(entry.index) has a lower term than the previous entry" }
+            guard entry.term >= last else { return "log entry \(entry.index) has a lower Raft term than the previous entry" }
             guard (0...RaftBounds.entryBytes).contains(entry.size) else { return "log entry \(entry.index) has an impossible size" }
             if case .configuration(let configuration) = entry.content, configuration.voters.isEmpty {
                 return "log entry \(entry.index) would leave the pool without a voting server"

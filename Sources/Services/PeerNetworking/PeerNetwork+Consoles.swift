@@ -15,7 +15,13 @@ extension PeerNetwork: ConsoleGateway {
             throw .lost(cause: "This agent cannot reach the virtual machine's server at the moment.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
-            throw .faulty(cause: "The pool has an invalid address for server \(peer.name) (\(peer.address)). Report this as a bug in ovm.")
+            throw .faulty(
+                cause:
+                    """
+                    The pool has stored "\(peer.address)" as the address of server \(peer.name), but an address must have the form \
+                    HOST:PORT. Report this as a bug in ovm.
+                    """
+            )
         }
         let loop = configuration.consoleLoops.next()
         let call = PeerConsoleCall(

@@ -28,11 +28,11 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, let name):
-            "an earlier `ovm pool recover` has excluded this server from the pool (reported by server \(name))"
+            "an earlier `ovm pool recover` has excluded the local server from the pool, according to server \(name)"
         case .anotherGeneration(false, let name):
             """
-            server \(name) was excluded from the pool by an earlier `ovm pool recover`. The agent on \(name) has logged how to rejoin: run \
-            `journalctl -u ovm-agent` there
+            server \(name) was excluded from the pool by an earlier `ovm pool recover`. The log on \(name) explains how that server can \
+            join again: `journalctl -u ovm-agent`
             """
         case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):

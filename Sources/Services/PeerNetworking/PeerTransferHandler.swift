@@ -144,7 +144,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
             keptBytes += bytes.count
             if let waiting = reader.take() { take(waiting) }
         case .transferEnd(nil) where isSender ? finisher != nil : end == nil: conclude(.success(()))
-        case .transferEnd(nil): fail("\(other) ended the transfer before everything was sent.")
+        case .transferEnd(nil): fail("\(other) aborted the transfer before everything was sent.")
         case .transferEnd(let failure?):
             conclude(.failure(TransferFailure("\(other) aborted the transfer. \(failure.cause)")))
             shut(nil)

@@ -120,8 +120,8 @@ extension PoolRecover {
             Recover the pool only if at least half of the voting servers are permanently lost.
 
             If several servers are left, recover only on the one with the newest data.
-              Each server shows two numbers, a term and an index. The highest term wins. If the terms are equal, the highest index wins.
-            This server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
+              The data on this server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
+            A higher term means newer data. If the terms are equal, a higher index means newer data.
             To see the numbers of another server, run `ovm pool recover` there. Then cancel at its prompt by pressing Enter.
 
             If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.

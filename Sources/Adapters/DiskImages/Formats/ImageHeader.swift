@@ -87,8 +87,8 @@ private struct ForeignFormat {
         ForeignFormat("COWD".utf8, manyFiles, convertAll),
         ForeignFormat([0x7F, 0x10, 0xDA, 0xBE], at: 0x40, "has the unsupported format VDI (VirtualBox)", convert),
         ForeignFormat("QED".utf8 + [0], "has the unsupported format QED", convert),
-        ForeignFormat("WithoutFreeSpace".utf8, "has the unsupported format of Parallels", convert),
-        ForeignFormat("WithouFreSpacExt".utf8, "has the unsupported format of Parallels", convert),
+        ForeignFormat("WithoutFreeSpace".utf8, "is a Parallels disk image, which ovm cannot read", convert),
+        ForeignFormat("WithouFreSpacExt".utf8, "is a Parallels disk image, which ovm cannot read", convert),
         ForeignFormat("<?xml".utf8, "is an XML file, not a disk image", "Upload the disk image, or the whole machine as one OVA file."),
     ]
 }

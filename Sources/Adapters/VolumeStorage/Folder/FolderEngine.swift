@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` shows no repository in this folder, delete \
-                the file and try again. Otherwise, replace the file's content with {"identity": "UUID"}. For UUID, insert the value that \
-                `ovm storage show` prints for that repository.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. If \(root.path) is new to the pool, delete the file and try \
+                again. If \(root.path) is already a repository, get its UUID with `ovm storage show NAME`, and write {"identity": "UUID"} \
+                into the file.
                 """)
         }
         return identity
@@ -94,9 +94,8 @@ struct FolderEngine: FileEngine {
         guard let file = VolumeFile(file) else {
             throw .other(
                 """
-                "\(file)" is not a valid path for a disk or an ISO file. File and folder names must not be empty, begin with a dot or \
-                contain control characters. A path can have at most \(VolumeFile.deepest) names, with at most \(VolumeFile.longestName) \
-                bytes each.
+                "\(file)" is not a valid path for a disk or an ISO file. Use a relative path such as disks/web01.img, with at most \
+                \(VolumeFile.deepest) parts of at most \(VolumeFile.longestName) bytes each. No part may begin with a dot.
                 """
             )
         }

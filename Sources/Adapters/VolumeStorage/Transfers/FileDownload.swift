@@ -25,7 +25,10 @@ struct FileDownload {
             guard let host = DownloadAddress.host(in: url) else {
                 throw .other(
                     url == self.url
-                        ? "The download address is not valid. It must begin with http:// or https://, and have only ASCII and no spaces."
+                        ? """
+                        The download address is not valid. It must begin with http:// or https://. It must not contain spaces or non-ASCII \
+                        characters.
+                        """
                         : "The download was redirected to an unsupported address. Download the file to your computer, then upload it.")
             }
             let addresses = try DownloadAddress.addresses(of: host, allowingLocal: settings.allowsLocalDownloads)

@@ -76,8 +76,7 @@ extension XenHypervisor {
             log.warning(
                 """
                 Domain \(domain) has ended, but its last disk writes have not reached the storage yet. The virtual machine cannot start \
-                until these writes are saved. Check the storage. If the storage does not recover, restart the server that logged this \
-                warning.
+                until these writes are saved. Check the storage. If the storage does not recover, reboot this Xen server.
                 """)
             return
         }

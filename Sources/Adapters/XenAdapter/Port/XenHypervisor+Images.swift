@@ -28,7 +28,7 @@ extension XenHypervisor {
             try unsuspend(domain, what, context)
             throw XenFailure(
                 what,
-                reason: "The agent exited before it had saved the memory. The guest continues to run. Repeat the suspend.")
+                reason: "The agent exited before the guest's memory was saved. The guest continues to run. Repeat the suspend.")
         }
         store.remove("/local/domain/\(domain)/\(OwnershipRecord.sendNode)")
         let bytes = try memory(of: domain, what, context)
@@ -95,13 +95,12 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "is missing"
-                : "cannot be opened: \(String(cString: strerror(errno)))"
+                ? "is missing. Restore the image" : "cannot be opened: \(String(cString: strerror(errno))). Fix this"
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause). Without the image, the guest loses its unsaved data. If you can fix the \
-                    problem, resume the machine again. If not, run `ovm vm stop \(image.machineName) --force`, then start the machine.
+                    The memory image \(file.path) \(cause), then resume the machine again. If you cannot, run `ovm vm stop \
+                    \(image.machineName) --force` and start the machine. The guest then loses its unsaved data.
                     """)
         }
         defer { close(descriptor) }

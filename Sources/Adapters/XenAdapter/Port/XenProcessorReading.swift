@@ -69,7 +69,7 @@ extension XenContext {
         library.libxl.libxl_physinfo_init(&info)
         // The structure owns no other memory, so a copy stays valid after the dispose.
         defer { library.libxl.libxl_physinfo_dispose(&info) }
-        try require(library.libxl.libxl_get_physinfo(handle, &info), "read the memory size")
+        try require(library.libxl.libxl_get_physinfo(handle, &info), "read the server's memory size")
         return info
     }
 }

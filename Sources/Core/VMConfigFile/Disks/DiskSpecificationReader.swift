@@ -191,8 +191,8 @@ extension DiskSpecificationReader {
                     cause: "The disk prefix \(DisplayText.quoted(prefix)) is unknown.",
                     cure:
                         """
-                        Write the disk as format=FORMAT,vdev=xvda,target=PATH. FORMAT is raw, qcow, qcow2, vhd or qed. If the file has \
-                        another format, convert it first.
+                        Write the disk as format=FORMAT,vdev=xvda,target=PATH. FORMAT is raw, qcow, qcow2, vhd or qed. If the disk image \
+                        has another format, convert it first.
                         """
                 )
             } else if !isIgnored {

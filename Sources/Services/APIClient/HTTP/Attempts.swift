@@ -82,7 +82,7 @@ struct Attempts {
             record(cause, at: address)
             doubt = told
         case .tooLarge(let limit):
-            let cause = "ovm discarded the answer of \(address), because it exceeds the limit of \(limit) bytes."
+            let cause = "The answer from \(address) was discarded, because it is larger than \(limit) bytes."
             throw isReading ? .badAnswer(cause: cause, cure: nil) : .outcomeUnknown(cause: cause)
         case .cancelled:
             throw .cancelled

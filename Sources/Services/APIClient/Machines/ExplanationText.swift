@@ -37,7 +37,9 @@ package enum ExplanationText {
         if let obstacle = check.obstacle { return "\(check.machine) cannot migrate now. \(obstacle)" }
         guard let chosen = check.chosen else {
             // A suitable server is not chosen only if the operator has asked for another one.
-            let cause = check.servers.contains { $0.refusal == nil } ? " to the requested server." : ", for the reasons in the table."
+            let cause =
+                check.servers.contains { $0.refusal == nil }
+                ? " to the requested server, for the reason in the table." : ", for the reasons in the table."
             return "\(check.machine) cannot migrate\(cause)" + (check.cure.map { " \($0)" } ?? "")
         }
         return """

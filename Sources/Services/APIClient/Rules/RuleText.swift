@@ -30,7 +30,10 @@ package enum RuleText {
     /// The message after a change of a rule.
     package static func sentence(of rule: RuleDocument, _ verb: String = "created") -> String {
         let breaches = rule.broken.map(text(of:)).joined(separator: "; ")
-        let broken = breaches.isEmpty ? "" : " Some virtual machines already violate the rule (\(breaches)). The pool does not move them."
+        let broken =
+            breaches.isEmpty
+            ? ""
+            : " Some virtual machines already violate the rule (\(breaches)). They stay where they are until their next start or migration."
         return "Rule \"\(rule.name)\" was \(verb)." + broken
     }
 

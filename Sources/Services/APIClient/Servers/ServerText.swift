@@ -78,7 +78,7 @@ package enum ServerText {
         guard server.inMaintenance else { return TextBlocks(["\(name) is no longer in maintenance.\n"]) }
         let machines = server.machines ?? []
         guard !machines.isEmpty else { return TextBlocks(["\(name) is in maintenance. No virtual machine is left on the server.\n"]) }
-        let stuck = machines.count { $0.obstacle != nil }
+        let stuck = machines.filter { $0.obstacle != nil }
         if let cure = server.obstacle {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
             for machine in machines { table.add([machine.name, machine.status]) }
@@ -92,14 +92,14 @@ package enum ServerText {
             table.add([machine.name, machine.status, answer])
         }
         let count = server.machineCount == 1 ? "1 virtual machine" : "\(server.machineCount) virtual machines"
-        let which = stuck < machines.count ? "For \(stuck) of them, no" : "No"
-        let outlook = stuck == 0 ? "Other servers are suitable." : "\(which) other server is suitable."
-        let advice =
-            machines.first { $0.obstacle != nil }.map { "For advice, run `ovm vm migrate \($0.name) --check`." }
-            ?? "To move a running machine, run `ovm vm migrate NAME`."
-        return TextBlocks([
-            "Server \(name) is in maintenance, but still has \(count). \(outlook)\n", table, TextTable.printable(advice) + "\n",
-        ])
+        var outlook = "Other servers can take \(server.machineCount == 1 ? "it" : "them")."
+        var advice = "To move a running machine, run `ovm vm migrate NAME`."
+        if let first = stuck.first?.name {
+            outlook = "No other server can take \(first)\(stuck.count > 1 ? " and \(stuck.count - 1) more" : "")."
+            advice = "For advice, run `ovm vm migrate \(first) --check`."
+        }
+        let heading = "Server \(name) is in maintenance, but still has \(count). \(outlook)"
+        return TextBlocks([TextTable.printable(heading) + "\n", table, TextTable.printable(advice) + "\n"])
     }
 
     private static func add(_ facts: ServerFactsDocument, to list: inout PropertyList) {

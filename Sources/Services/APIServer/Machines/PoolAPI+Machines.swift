@@ -99,7 +99,7 @@ extension PoolAPI {
 
     private static func autostart(_ isOn: Bool?, _ order: Int?, _ delaySeconds: Int?) throws(APIRefusal) -> AutostartChange {
         if let order { try check(order, "start order", PoolLimits.startOrders) }
-        if let delaySeconds { try check(delaySeconds, "start delay in seconds", PoolLimits.startDelaySeconds) }
+        if let delaySeconds { try check(delaySeconds, "start delay", PoolLimits.startDelaySeconds, unit: "s") }
         return AutostartChange(isOn: isOn, order: order, delay: delaySeconds.map { .seconds($0) })
     }
 

@@ -69,7 +69,7 @@ extension PoolAPI {
     private static let absence = """
         This program was built without the web UI.
 
-        Rebuild ovm with `make release`, which fetches the libraries of the web UI, and start the agent again.
+        Rebuild ovm with `make release`, which includes the web UI. Then restart the agent.
         Until then, use the command line: `ovm --help`.
 
         """

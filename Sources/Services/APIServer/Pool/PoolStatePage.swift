@@ -178,7 +178,8 @@ extension PoolStateDocument {
     init(_ state: PoolView, _ page: PoolStatePage, base: PoolView?, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
         guard let pool = state.pool else {
             throw APIRefusal(
-                .notFound, cause: "Log entry \(state.appliedIndex) is from before the pool was created.", cure: "Request a later log entry."
+                .notFound, cause: "The requested log entry (\(state.appliedIndex)) is too early: it has no pool data yet.",
+                cure: "Request a later log entry."
             )
         }
         let changes = base.map { MachineChanges(from: $0, to: state) }

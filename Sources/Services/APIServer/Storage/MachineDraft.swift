@@ -197,8 +197,9 @@ private struct VolumeNames: Sendable {
         }
         throw APIRefusal(
             .conflict,
-            cause: "The pool cannot name the new disk, because all names such as \"\(beginning)-\(word)1\" are taken.",
-            cure: "Delete a disk with such a name if you no longer need it. `ovm disk ls` lists the disks.")
+            cause:
+                "The pool cannot name the new disk, because every name of the form \"\(beginning)-\(word)NUMBER\" that it tried is taken.",
+            cure: "Delete one of these disks if you no longer need it. `ovm disk ls` lists the disks.")
     }
 }
 

@@ -49,7 +49,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. The pool no longer stores the events about tags with number \(index) or lower.\n
+                        This list is incomplete. The pool has deleted old events about tag changes, up to and including event \(index).\n
                         """
                     )
                 }

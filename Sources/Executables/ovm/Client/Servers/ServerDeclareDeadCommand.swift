@@ -36,8 +36,8 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
         guard let yes, yes != name else { return }
         throw ValidationError(
             """
-            The server's name (\(name)) and the name after --yes (\(yes)) differ. Check which server is powered off, then use its name in \
-            both places.
+            The server's name (\(name)) and the name after --yes (\(yes)) differ. Check which server you have switched off, then use its \
+            name in both places.
             """
         )
     }
