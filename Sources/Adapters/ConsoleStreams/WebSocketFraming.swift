@@ -147,7 +147,8 @@ package final class WebSocketFraming: ChannelDuplexHandler {
 
     /// Closes the session after a protocol error of the other end.
     private func refuse(_ code: WebSocketErrorCode, _ reason: String, _ context: ChannelHandlerContext) {
-        context.fireUserInboundEventTriggered(ConsoleEnded(.lost(cause: reason)))
+        let advice = "Open the console again. If the error repeats, check any proxy between you and the server."
+        context.fireUserInboundEventTriggered(ConsoleEnded(.faulty(cause: "\(reason) \(advice)")))
         sayFarewell(code, reason, context)
         context.close(promise: nil)
     }

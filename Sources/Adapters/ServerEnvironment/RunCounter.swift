@@ -71,13 +71,12 @@ package struct RunCounter: Hashable, Sendable {
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
             // A new data directory replaces the inner file, but a damaged outer file would also stop the join.
-            let deletion = file == outerFile ? ", delete \(file)" : ""
+            let deletion = file == outerFile ? ", and delete \(file)" : ""
             throw .failed(
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
-                    If you are sure that nobody restored the directory, run `rm -f \(innerFile) \(outerFile)`. Otherwise, the server must \
-                    join the pool again. To do so, remove this server from the pool\(deletion), rename the data directory, and run `ovm \
-                    pool join`.
+                    If you are sure that nobody restored the directory, run `rm -f \(innerFile) \(outerFile)`. Otherwise, remove this \
+                    server from the pool\(deletion). Then join it again with an empty data directory.
                     """)
         }
         return number

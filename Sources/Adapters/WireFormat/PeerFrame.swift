@@ -66,14 +66,15 @@ package enum PeerFrameCoding {
     package static func encode(_ frame: PeerFrame) throws(WireError) -> [UInt8] {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
-            throw WireError("This server's version of ovm is too old to forward the pool data in the message. Update ovm on this server.")
+            throw WireError(
+                "The message contains data that this server's older version of ovm does not support. Update ovm on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }
         do {
             return try WirePeerFrame(frame).serializedBytes()
         } catch {
-            throw WireError("The data could not be encoded for the network (\(error)).")
+            throw WireError("The agent could not encode its message to the other server (\(error)).")
         }
     }
 

@@ -47,8 +47,8 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                If the pool has other servers, get a new copy of the pool data from them. To do so, run `ovm server remove NAME` on a \
-                healthy server, with this server's name. Then, on this server, rename the data directory and run `ovm pool join`.
+                If the pool has other servers, remove this server from the pool (`ovm server remove NAME`). Then rename its data \
+                directory, and join it again with `ovm pool join`.
                 """
         )
     }

@@ -62,7 +62,7 @@ extension VirtualMachine {
         guard let attempt = attempts[.changeDevice], attempt.task == task, attempt.result == .done, let task else {
             return once(
                 .changeDevice(domain: domain.domain, change.operation, releasedPaths: agent.releasedPaths), attempts,
-                otherwise: "The hypervisor did not confirm the requested change of a disk, CD or network interface.")
+                otherwise: "The hypervisor did not confirm the device change, so the result is unknown. Check the devices in the guest.")
         }
         return .report(.deviceChanged(task))
     }

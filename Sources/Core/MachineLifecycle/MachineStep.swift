@@ -169,8 +169,7 @@ package struct ServerView: Sendable {
         if mustJoinAgain {
             return """
                 An earlier `ovm pool recover` has excluded server \(name) from the pool. Switch \(name) off, so that none of its virtual \
-                machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. To \
-                use \(name) again, rename its data directory and run `ovm pool join` there.
+                machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`.
                 """
         }
         let start = "Make sure that the agent runs on server \(name) (`systemctl start ovm-agent`)"

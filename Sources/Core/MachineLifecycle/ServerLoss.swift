@@ -19,8 +19,8 @@ extension VirtualMachine {
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
             cause: """
-                Server \(step.server.name) became unreachable during the \(order.action.noun) of the virtual machine, so the result is \
-                unknown. \(step.server.cureOfInterruption)
+                Server \(step.server.name) became unreachable during this task (\(order.action.noun)), so its result is unknown. \
+                \(step.server.cureOfInterruption)
                 """)
         return step
     }
@@ -55,7 +55,7 @@ extension VirtualMachine {
         let loss =
             placement.image == nil
             ? ""
-            : " A resume was in progress, so the saved memory may no longer match the disks and cannot be used."
+            : " The machine was resuming at that time, and its saved memory can no longer be used."
                 + " The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step

@@ -66,7 +66,8 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
             """
-            The file with its saved memory may be left on \(image.storage(servers)), because server \(servers[image.server].name) \(event).
+            The file with its saved memory is probably still on \(image.storage(servers)), because server \(servers[image.server].name) \
+            \(event).
             """
         )
         return step
@@ -118,11 +119,11 @@ extension MachineStep {
     ///
     /// - Parameter fate: a sentence about the memory image.
     fileprivate mutating func forgetImage(_ fate: String) {
-        let result = "was stopped while it was suspended, and can no longer be resumed. \(fate)"
-        endTask(.done, cause: "The virtual machine \(result)")
+        let result = "was stopped, and can no longer be resumed. \(fate)"
+        endTask(.done, cause: "The suspended virtual machine \(result)")
         machine.phase = .off(.stopped)
-        explain("The virtual machine \(result)", isNoted: false)
-        note(.machineImageDiscarded, "Virtual machine \(machine.name) \(result)")
+        explain("The suspended virtual machine \(result)", isNoted: false)
+        note(.machineImageDiscarded, "The suspended virtual machine \(machine.name) \(result)")
     }
 }
 

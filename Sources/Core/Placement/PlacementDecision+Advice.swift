@@ -128,7 +128,7 @@ extension PlacementRefusal {
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."
                 + " `ovm storage ls` lists the repositories."
         case .withoutRole:
-            return "The pool needs a server with the role `vm`. To create a join token for a new server, run `ovm pool token create`."
+            return "The pool needs a server with the role `vm`. To add one, first create a join token: `ovm pool token create`."
         case .notPreferred, .leftOut, .runsThere, .seenOutside, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
             .repositoryNotSeen, .storageNotMounted:
             return nil

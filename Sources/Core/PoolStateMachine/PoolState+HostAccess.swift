@@ -54,7 +54,8 @@ extension PoolState {
         } else {
             cure =
                 """
-                Ask an administrator to make this change, or to allow the disk's folder for all users (`ovm pool set --release FOLDER`).
+                Ask an administrator to make this change, or to let all users use the disks in that folder (`ovm pool set --release \
+                FOLDER`).
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")

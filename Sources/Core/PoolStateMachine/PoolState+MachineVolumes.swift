@@ -27,8 +27,7 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    Only disks and ISO files can be created together with a virtual machine. Create the \(volume.mention) in a separate \
-                    request.
+                    Only disks and ISO files can be created together with a virtual machine. Use a separate request for \"\(volume.name)\".
                     """)
             }
         }

@@ -183,7 +183,7 @@ extension PoolState {
             throw refusal("task \(job.id) is using it", "Wait until the task has ended: `ovm task watch \(job.id)`.")
         }
         let user = machines.values.filter { has($0, volumeOf: repository.id) }.map(\.name).min()
-        if let user { throw refusal("virtual machine \(user) uses one of its disks", "Detach that disk, or delete \(user).") }
+        if let user { throw refusal("virtual machine \(user) uses a disk in this repository", "Detach that disk, or delete \(user).") }
         let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
         if let template {
             throw refusal("template \"\(template)\" has a disk in it", "Delete the template: `ovm template rm \(template)`.")

@@ -159,7 +159,7 @@ extension StorageFindings {
             return
                 """
                 The OVA file contains a machine or a disk image whose name is longer than \(PoolLimits.factBytes) bytes. Unpack the file, \
-                and upload its disk images.
+                and upload its disk images under shorter names.
                 """
         }
         guard members.count <= PoolLimits.packageMembers else {

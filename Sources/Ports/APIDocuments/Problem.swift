@@ -156,7 +156,7 @@ package enum ProblemKind: String, Hashable, Sendable, CaseIterable {
         case .tokenRefused: "The join token is refused"
         case .clockDifference: "The clocks differ too much"
         case .wrongPool: "The token is for another pool"
-        case .noMaster: "No Server Pool Master"
+        case .noMaster: "Temporarily unavailable"
         case .outcomeUnknown: "The outcome is unknown"
         case .internalError: "The server could not handle the request"
         }

@@ -97,7 +97,7 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         case .wrongSignature: "The ID token from the identity provider has a wrong signature."
         case .otherIssuer: "The ID token's issuer does not match `issuer` in the server's sso.json."
         case .otherAudience: "The ID token is meant for another application (it does not match `clientID` in the server's sso.json)."
-        case .noSubject: "The subject in the ID token is empty, or longer than 255 bytes."
+        case .noSubject: "The user ID (claim `sub`) in the ID token is empty, or longer than 255 bytes."
         case .expired: "The ID token has expired, or the clocks of this server and the identity provider differ."
         case .notYetValid:
             "The ID token from the identity provider is not valid yet. The clocks of this server and the provider probably differ."

@@ -49,7 +49,7 @@ extension PeerNetwork {
         do {
             bytes = try encode(frame)
         } catch {
-            return log.error("A message to another server was not sent. \(error.message)")
+            return log.error("A message was not sent. \(error.message)")
         }
         guard bytes.count <= configuration.limits.frameBytes else {
             return log.error("A message of \(bytes.count) bytes is over the limit of \(configuration.limits.frameBytes) and was not sent.")

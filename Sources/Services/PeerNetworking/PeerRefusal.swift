@@ -27,8 +27,8 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .notAMember(let server): "the other side (server number \(server)) is not a current member of the pool"
         case .anotherServer(let name): "its address leads to server \(name) instead"
         case .anotherPool: "the other side belongs to another pool"
-        case .anotherGeneration(true, let name):
-            "an earlier `ovm pool recover` has excluded the local server from the pool, according to server \(name)"
+        case .anotherGeneration(true, _):
+            "an earlier `ovm pool recover` has excluded the local server from the pool"
         case .anotherGeneration(false, let name):
             """
             server \(name) was excluded from the pool by an earlier `ovm pool recover`. The log on \(name) explains how that server can \

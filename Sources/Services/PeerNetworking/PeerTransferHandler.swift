@@ -81,7 +81,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         switch event {
         case let handshake as TLSHandshakeCompleted:
             guard let question else { return }
-            guard question.isExpected(handshake.peer) else { return fail("The wrong server answered at the address of \(lower(other)).") }
+            guard question.isExpected(handshake.peer) else { return fail("A different server answered at the address of \(lower(other)).") }
             send(.transferCall(question.call))
         case ChannelEvent.inputClosed:
             conclude(.failure(broken))
@@ -325,7 +325,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
             context.write(wrapOutboundOut(buffer), promise: written)
         } catch {
             // Our own frames can always be encoded. A test of WireFormat checks this.
-            conclude(.failure(TransferFailure("The agent had an internal error. \(error.message)")))
+            conclude(.failure(TransferFailure("\(error.message) Report this as a bug in ovm.")))
         }
     }
 }

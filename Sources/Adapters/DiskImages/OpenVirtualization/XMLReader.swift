@@ -54,7 +54,7 @@ struct XMLReader {
             } else {
                 index += 1
                 let (element, isEmpty) = try readStart()
-                guard open.count < Self.mostDepth else { throw mistake("is nested too deeply") }
+                guard open.count < Self.mostDepth else { throw mistake("has XML elements that are nested too deeply") }
                 if !isEmpty {
                     open.append(element)
                 } else if open.isEmpty {

@@ -57,7 +57,7 @@ struct ThinPoolEngine: StorageEngine {
             throw .other(
                 """
                 \(SystemText.thisServer) cannot find the repository (thin pool \(place.location)). \
-                Check the thin pool there with `lvs`.
+                Run `lvs` on that host to check the thin pool.
                 """)
         }
         return pool

@@ -35,8 +35,8 @@ enum DownloadAddress {
         guard !addresses.isEmpty else {
             throw .other(
                 """
-                Downloads from \(host) are not allowed, because that address is local to the server. \
-                Use another web server, or upload the file from your computer.
+                Downloads from \(host) are not allowed, because that address is local to the Xen server. Use a URL on another computer, or \
+                upload the file from your computer.
                 """
             )
         }

@@ -100,7 +100,7 @@ extension DiskSpecificationReader {
         default:
             throw refusal(
                 cause: "The access mode \(DisplayText.quoted(value)) is unknown.",
-                cure: "Write ro (read-only), rw (writable) or w! (shared).")
+                cure: "Use ro (read-only), rw (writable) or w! (shared).")
         }
         if given.contains(.access) && disk.access != access { note("The disk parameter `access` is set twice. The last value is used.") }
         if !value.isEmpty { given.insert(.access) }

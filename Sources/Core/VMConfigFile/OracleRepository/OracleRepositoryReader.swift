@@ -129,8 +129,8 @@ struct OracleRepositoryReader {
                 configuration,
                 """
                 \(machine) uses \(DisplayText.printable(target)), but that file is missing from the repository at \
-                \(DisplayText.printable(location)). If Oracle VM kept the file in another repository, adopt that one too. Otherwise, \
-                restore the file.
+                \(DisplayText.printable(location)). If Oracle VM kept the file in another repository, adopt that repository too. \
+                Otherwise, restore the file.
                 """)
             return nil
         }

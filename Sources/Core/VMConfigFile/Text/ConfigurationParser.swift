@@ -56,7 +56,7 @@ struct ConfigurationParser {
         scanner.skipBlanks(acrossLines: false)
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else { return }
         if scanner.skip(";") { return }
-        throw refuseAfterValue(cure: "Write one setting on each line, and write numbers without a unit.")
+        throw refuseAfterValue(cure: "Write numbers without a unit, and put each setting on its own line.")
     }
 
     /// Reads one literal.

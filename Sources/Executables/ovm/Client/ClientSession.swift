@@ -34,7 +34,11 @@ enum ClientSession {
                 // The usual advice names a service of systemd, which a demonstration does not have.
                 if let error = error as? ClientError, let folder = file.demoFolder {
                     throw error.withCureOfNoMaster(
-                        "This pool is a demo. If it was stopped, start a new one with `ovm pool demo --dir \(folder)`.")
+                        """
+                        This pool is a demo. If you have stopped the demo or its agents, start a new demo with `ovm pool demo --dir \
+                        \(folder)`.
+                        """
+                    )
                 }
                 throw error
             }

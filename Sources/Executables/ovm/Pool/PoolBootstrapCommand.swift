@@ -30,9 +30,14 @@ struct ServerOptions: ParsableArguments {
     @Option(
         name: .customLong("storage-root"),
         help: ArgumentHelp(
-            "Allow a vm.cfg to use disk files or devices in this folder. Repeatable (default: /OVS, /dev and /srv).",
+            """
+            Allow a vm.cfg to use disk files or devices in this folder. Repeatable. Your folders replace the defaults (/OVS, /dev and /srv).
+            """,
             discussion:
-                "Such a folder is called a storage root. For example, to allow the disk /data/web01.img, add `--storage-root /data`.",
+                """
+                Such a folder is called a storage root. For example, `--storage-root /OVS --storage-root /data` allows disks in /OVS and \
+                /data only.
+                """,
             valueName: "folder"),
         completion: .directory)
     var storageRoots: [String] = []

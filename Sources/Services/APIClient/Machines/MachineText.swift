@@ -41,7 +41,9 @@ package enum MachineText {
         list.add("owner", machine.owner)
         list.add("group", machine.group)
         list.add("server", machine.server)
-        list.add("unmanaged domain", (machine.seenOn ?? []).map { "Domain \($0.domain) on \($0.server) was not started by the pool." })
+        list.add(
+            "unmanaged domain", (machine.seenOn ?? []).map { "Domain \($0.domain) on \($0.server) was started outside the pool's control." }
+        )
         list.add("memory image", machine.image.map(words))
         list.add("suspends to", machine.suspendsTo.map(words))
         list.add("moves to", machine.migration.map(words))

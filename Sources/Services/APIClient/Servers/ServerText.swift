@@ -95,7 +95,9 @@ package enum ServerText {
         var outlook = "Other servers can take \(server.machineCount == 1 ? "it" : "them")."
         var advice = "To move a running machine, run `ovm vm migrate NAME`."
         if let first = stuck.first?.name {
-            outlook = "No other server can take \(first)\(stuck.count > 1 ? " and \(stuck.count - 1) more" : "")."
+            outlook =
+                stuck.count == 1
+                ? "No other server can take \(first)." : "Of these, \(stuck.count) fit on no other server, including \(first)."
             advice = "For advice, run `ovm vm migrate \(first) --check`."
         }
         let heading = "Server \(name) is in maintenance, but still has \(count). \(outlook)"

@@ -67,10 +67,10 @@ extension PoolAPI {
                 .badRequest,
                 cause:
                     """
-                    The joining server's address for clients, \(APIRefusal.shown(name)), is not a valid DNS name (letters, digits, hyphens \
+                    The address \(APIRefusal.shown(name)) is not a valid DNS name (letters, digits, hyphens \
                     and dots).
                     """,
-                cure: "Repeat `ovm pool join`, and set a valid address for clients with `--query HOST:PORT`.")
+                cure: "Repeat `ovm pool join` with `--query HOST:PORT`, the address at which clients reach the new server.")
         }
         return APIRefusal(
             .badRequest, cause: "The join failed. The server that handled the request reported: \"\(error.message)\"",

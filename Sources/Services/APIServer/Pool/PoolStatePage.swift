@@ -178,7 +178,7 @@ extension PoolStateDocument {
     init(_ state: PoolView, _ page: PoolStatePage, base: PoolView?, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
         guard let pool = state.pool else {
             throw APIRefusal(
-                .notFound, cause: "The requested log entry (\(state.appliedIndex)) is too early: it has no pool data yet.",
+                .notFound, cause: "The pool was not yet set up at log entry \(state.appliedIndex).",
                 cure: "Request a later log entry."
             )
         }

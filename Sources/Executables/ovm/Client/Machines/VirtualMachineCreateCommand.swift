@@ -116,8 +116,8 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With --template, the first size applies to the copy of the template's first disk, and so on. Each further size adds an \
-                empty disk. List the sizes before any disk names.
+                With --template, the sizes apply in order to the copies of the template's disks. If you give more sizes than the template \
+                has disks, each extra size adds an empty disk. List the sizes before any disk names.
                 """,
             valueName: "size"),
         completion: .diskNames)

@@ -24,6 +24,7 @@ struct RuleCommand: AsyncParsableCommand {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Add a rule.",
+            usage: "ovm rule add <name> (--affinity | --anti-affinity) [<options>]",
             discussion: """
                 Choose either --affinity or --anti-affinity. Select the rule's virtual machines by name (--vm) or by tag (--tag). With \
                 several --tag options, the rule applies to every virtual machine that has at least one of the tags.
