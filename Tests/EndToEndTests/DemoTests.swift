@@ -28,9 +28,8 @@ struct DemoTests {
 
         #expect(outcome.status == 0, "\(outcome.output)\n\(outcome.errors)")
         #expect(outcome.output.contains("failover: "))
-        let caughtUp = try #require(outcome.output.firstMatch(of: #/is back: caught up to index (\d+) \(the pool was at (\d+) before\)/#))
-        let (own, before) = (try #require(Int(caughtUp.output.1)), try #require(Int(caughtUp.output.2)))
-        #expect(own >= before && before > 10)
+        let caughtUp = try #require(outcome.output.firstMatch(of: #/is back and has caught up with all (\d+) log entries/#))
+        #expect(try #require(Int(caughtUp.output.1)) > 10)
         #expect(try processes().isEmpty)
     }
 

@@ -147,8 +147,7 @@ package final class WebSocketFraming: ChannelDuplexHandler {
 
     /// Closes the session after a protocol error of the other end.
     private func refuse(_ code: WebSocketErrorCode, _ reason: String, _ context: ChannelHandlerContext) {
-        let advice = "Open the console again. If the error repeats, check any proxy between you and the server."
-        context.fireUserInboundEventTriggered(ConsoleEnded(.faulty(cause: "\(reason) \(advice)")))
+        context.fireUserInboundEventTriggered(ConsoleEnded(Self.failure(ofProtocol: reason)))
         sayFarewell(code, reason, context)
         context.close(promise: nil)
     }
@@ -187,8 +186,14 @@ package final class WebSocketFraming: ChannelDuplexHandler {
         case .normalClosure, .goingAway: nil
         case .policyViolation: .notAllowed(cause: reason)
         case .unknown(1_013): .tooMany(cause: reason)
+        case .protocolError, .messageTooLarge: failure(ofProtocol: reason)
         default: .lost(cause: reason)
         }
+    }
+
+    /// Two programs of ovm send each other no invalid frames, so the advice is about the way between them.
+    private static func failure(ofProtocol reason: String) -> ConsoleFailure {
+        .faulty(cause: "\(reason) Open the console again. If the error repeats, check any proxy between you and the server.")
     }
 
     private static func shortened(_ reason: String) -> String {

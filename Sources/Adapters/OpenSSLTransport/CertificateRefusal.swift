@@ -58,9 +58,9 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .unknownServer(let identity):
             """
-            The remote computer claims to be the server with ID \(identity.serverID?.description ?? identity.uri), but the pool does not \
-            accept its TLS key. If that computer is one of your servers, it must join the pool again. `ovm server ls -o wide` lists the \
-            pool's servers with their IDs.
+            The remote computer claims to be the server with ID \(identity.serverID?.description ?? identity.uri), but this server does \
+            not know its TLS key. Look for the ID in `ovm server ls -o wide`. If the ID is missing, the remote computer must join the pool \
+            again. If the ID is listed, either the key is wrong or this server's member list is out of date.
             """
         case .authorityNotPresented:
             """

@@ -62,7 +62,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
               If the pool has other servers, run `ovm server remove \(server)` on one of them. \
             Then, on \(server), rename \(path) and run `ovm pool join`.
               If \(server) is the only server, you can continue without those changes. To do so, run `rm \(runs)/runs`, then start the \
-              agent.
+            agent.
             """
         case .noFreePort:
             "No free port was found on 127.0.0.1. Find the programs that hold many ports (`ss -tanp`), stop them, then try again."

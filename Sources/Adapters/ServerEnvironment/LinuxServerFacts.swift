@@ -66,7 +66,7 @@ package enum BootIdentifier {
     /// Reads the kernel's random identifier. It changes at each boot (random(4)).
     package static func read(path: String = "/proc/sys/kernel/random/boot_id") throws(EnvironmentError) -> UniqueIdentifier {
         guard let text = SystemFile.text(path), let boot = UniqueIdentifier(text.prefix { !$0.isWhitespace }) else {
-            throw .refused(operation: "read the boot identifier from", path: path, reason: "the file does not contain a UUID")
+            throw .refused(operation: "read the boot identifier from", path: path, reason: "the file is unreadable or contains no UUID")
         }
         return boot
     }

@@ -55,7 +55,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "The guest (domain \(number)) is still running, and only a halted guest can be dumped."
+            "Only a guest that has crashed or shut down can be dumped. This guest (domain \(number)) is in another state."
         case .notSuspended(let number): "The guest (domain \(number)) was expected to be suspended, but is not."
         case .suspendCutShort(let number):
             """

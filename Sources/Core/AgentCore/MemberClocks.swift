@@ -114,7 +114,7 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                The pool's internal clock is \(ahead) s ahead of the servers' clocks, because one server's clock was wrong in the past. \
+                The pool's time is \(ahead) s ahead of the servers' clocks, because one server's clock was wrong in the past. \
                 New tokens and accounts get wrong expiry dates until you run `ovm pool set --correct-time`.
                 """))
     }

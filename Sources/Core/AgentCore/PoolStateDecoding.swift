@@ -47,8 +47,8 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                If the pool has other servers, remove this server from the pool (`ovm server remove NAME`). Then rename its data \
-                directory, and join it again with `ovm pool join`.
+                If the pool has other servers, run `ovm server remove NAME` on one of them to remove this server. Then rename this \
+                server's data directory, and run `ovm pool join` here.
                 """
         )
     }

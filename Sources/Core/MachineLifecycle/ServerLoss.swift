@@ -55,7 +55,7 @@ extension VirtualMachine {
         let loss =
             placement.image == nil
             ? ""
-            : " The machine was resuming at that time, and its saved memory can no longer be used."
+            : " The machine was resuming and may have written to its disks, so its saved memory is no longer safe to use."
                 + " The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step

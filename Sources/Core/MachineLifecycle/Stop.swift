@@ -53,7 +53,7 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         let name = servers[image.server].name
         step.forgetImage(
-            failure.map { "The file with its saved memory could not be deleted. \($0)" }
+            failure.map { "The file with its saved memory could not be deleted from \(image.storage(servers)). \($0)" }
                 ?? "Server \(name) has deleted the machine's saved memory from \(image.storage(servers)).")
         return step
     }

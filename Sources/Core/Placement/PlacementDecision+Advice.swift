@@ -87,7 +87,7 @@ extension PlacementRefusal {
     /// Returns the advice that makes this server suitable. Nil if the obstacle is not the server's.
     fileprivate func cure(on server: ServerName, for machine: VirtualMachineName, _ status: MachineStatus) -> String? {
         let isSuspended = status == .suspended
-        let discard = "Or discard the machine's saved memory with `ovm vm stop \(machine) --force`, then start the machine."
+        let discard = "Or discard the machine's saved memory with a forced stop (`ovm vm stop \(machine) --force`), then start the machine."
         let makeRoom = "Stop other virtual machines on server \(server)"
         func orResize(_ change: String, _ option: String) -> String {
             isSuspended ? "." : ", or give \(machine) \(change): `ovm vm set \(machine) \(option)`."
@@ -122,7 +122,7 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                To move the machine anyway, stop it, run `ovm vm set \(machine) --preferred \(server)`, and start it again.
+                This prevents only a migration. After you stop the machine, the pool can start it on such a server.
                 """
         case .storageNotShared:
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."

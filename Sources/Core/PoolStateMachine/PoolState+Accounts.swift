@@ -189,7 +189,7 @@ extension PoolState {
         if let identity, identity != account.externalIdentity { try check(identity) }
         var changed = account
         changed.externalIdentity = identity
-        let words = identity == nil ? "can no longer log in with the identity provider" : "can now log in with the identity provider"
+        let words = identity == nil ? "is no longer allowed to use single sign-on" : "can now log in with single sign-on"
         try change(changed, .accountChanged, "Account \(account.name) \(words).", entry)
     }
 

@@ -54,7 +54,7 @@ extension PoolState {
         } else {
             cure =
                 """
-                Ask an administrator to make this change, or to let all users use the disks in that folder (`ovm pool set --release \
+                Ask an administrator to make this change, or to let all users use the files in the disk's folder (`ovm pool set --release \
                 FOLDER`).
                 """
         }

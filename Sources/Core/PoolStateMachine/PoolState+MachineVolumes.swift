@@ -27,7 +27,8 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    Only disks and ISO files can be created together with a virtual machine. Use a separate request for \"\(volume.name)\".
+                    Only disks and ISO files can be created together with a virtual machine. Remove "\(volume.name)" from the request, or \
+                    set its `kind` to `disk`.
                     """)
             }
         }

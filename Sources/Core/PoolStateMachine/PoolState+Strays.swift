@@ -133,7 +133,7 @@ extension PoolState {
             """
         let result =
             machine.placement.map { "The machine is now only on server \(directory[$0.server].name)." }
-            ?? "You can start the machine again."
+            ?? "It no longer blocks the machine."
         note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }
 }

@@ -123,7 +123,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
     case tooMany(cause: String)
     /// The user may no longer use the console.
     case notAllowed(cause: String)
-    /// A file, a device or an answer cannot be used. A retry alone does not help. `cause` includes the advice, if there is any.
+    /// A file, a device or an answer cannot be used. A retry alone rarely helps. `cause` includes the advice, if there is any.
     case faulty(cause: String)
     /// The connection broke, or the other server did not answer.
     case lost(cause: String)

@@ -121,8 +121,8 @@ extension PoolRecover {
 
             If several servers are left, recover only on the one with the newest data.
               The data on this server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
-            A higher term means newer data. If the terms are equal, a higher index means newer data.
-            To see the numbers of another server, run `ovm pool recover` there. Then cancel at its prompt by pressing Enter.
+              A higher term means newer data. If the terms are equal, a higher index means newer data.
+              To see the numbers of another server, run `ovm pool recover` there. Then cancel at its prompt by pressing Enter.
 
             If you continue, pool "\(poolName)" will restart on server \(recovery.server.name) alone.
               Changes that are stored only on the other servers (\(others)) will be lost.

@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If \(root.path) is new to the pool, delete the file and try \
-                again. If \(root.path) is already a repository, get its UUID with `ovm storage show NAME`, and write {"identity": "UUID"} \
-                into the file.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. Look for \(root.path) in `ovm storage ls`. If the folder is not \
+                listed, delete the file and try again. If it is listed, get the repository's UUID with `ovm storage show NAME`. Then \
+                replace the file's content with {"identity": "UUID"}.
                 """)
         }
         return identity
@@ -95,7 +95,8 @@ struct FolderEngine: FileEngine {
             throw .other(
                 """
                 "\(file)" is not a valid path for a disk or an ISO file. Use a relative path such as disks/web01.img, with at most \
-                \(VolumeFile.deepest) parts of at most \(VolumeFile.longestName) bytes each. No part may begin with a dot.
+                \(VolumeFile.deepest) parts of at most \(VolumeFile.longestName) bytes each. No part may be empty, begin with a dot, or \
+                contain control characters.
                 """
             )
         }

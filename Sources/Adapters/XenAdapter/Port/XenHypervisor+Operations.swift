@@ -54,7 +54,7 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The machine runs as domain \(domain), which ovm did not start and does not control. Check the domain with `xl list` on \
+                    Domain \(domain) was not started by ovm, so ovm does not control it. Check the domain with `xl list` on \
                     its server.
                     """)
         }

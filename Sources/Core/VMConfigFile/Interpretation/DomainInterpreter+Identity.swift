@@ -114,7 +114,7 @@ extension DomainInterpreter {
         case .number, .numeral, .nothing, .list, .dictionary: break
         }
         throw refusal(
-            at: entry.value.position, cause: "The value \(Self.shown(entry.value)) is not valid for `OVM_high_availability`.",
+            at: entry.value.position, cause: "The value of `OVM_high_availability` cannot be \(Self.shown(entry.value)).",
             cure: "Write True or False.")
     }
 }

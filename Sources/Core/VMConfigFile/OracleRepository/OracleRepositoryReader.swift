@@ -168,7 +168,11 @@ struct OracleRepositoryReader {
             guard let folder = parts.first, OracleFolder(rawValue: String(folder))?.hasMachines == true else { continue }
             report(
                 file.path,
-                "The file \(file.path) (\(file.bytes >> 20) MiB) belongs to no virtual machine. Delete the file if nobody needs it.")
+                """
+                The file \(file.path) (\(file.bytes >> 20) MiB) is not used by any adopted virtual machine. Delete the file only if you \
+                are sure that nobody needs it.
+                """
+            )
         }
     }
 

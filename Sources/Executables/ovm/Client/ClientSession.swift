@@ -28,7 +28,12 @@ enum ClientSession {
                 // Status 3 means that nothing was changed.
                 if hasWritten, (error as? ClientError)?.exitCode == 3 {
                     throw ClientError.outcomeUnknown(
-                        cause: "Contact with the Server Pool Master was lost before the command had finished.")
+                        cause:
+                            """
+                            Contact with the Server Pool Master was lost before the command had finished. Some of its changes may already \
+                            have been made.
+                            """
+                    )
                 }
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
                 // The usual advice names a service of systemd, which a demonstration does not have.

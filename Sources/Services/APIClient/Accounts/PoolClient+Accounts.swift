@@ -17,7 +17,7 @@ extension PoolClient {
         guard let own = try await accounts().accounts.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
-                    You are using the server's own credentials, which belong to no account. Add an account name to the command. `ovm \
+                    You are using the server's own credentials, which belong to no account. Specify the account that you mean. `ovm \
                     account ls` lists the accounts.
                     """)
         }

@@ -158,15 +158,15 @@ package enum MachineText {
         return tags.prefix(shownTags).map { "\($0.key)=\($0.value)" } + more
     }
 
-    /// The status, with the servers of unmanaged domains: `PoweredOff, unmanaged domain on bravo`. `should run` marks a machine that is off
-    /// although it should run, and `locked` one that is locked.
+    /// The status with its remarks: the servers of unmanaged domains, a pending automatic start, and a lock.
     static func status(of machine: MachineDocument) -> String {
         let servers = (machine.seenOn ?? []).map(\.server)
         var words = [machine.status]
         if !servers.isEmpty {
             words.append("an unmanaged copy runs on \(servers.joined(separator: " and "))")
         } else if machine.obstacle != nil {
-            words.append("waiting to start")
+            // With the status Error, the pool has given up.
+            words.append(machine.status == "PoweredOff" ? "waiting to start" : "automatic start failed")
         }
         if machine.locked { words.append("locked") }
         return words.joined(separator: ", ")

@@ -33,7 +33,10 @@ package enum RuleText {
         let broken =
             breaches.isEmpty
             ? ""
-            : " Some virtual machines already violate the rule (\(breaches)). They stay where they are until their next start or migration."
+            : """
+             Some virtual machines already violate the rule (\(breaches)). They stay where they are until they next start, resume or \
+            migrate.
+            """
         return "Rule \"\(rule.name)\" was \(verb)." + broken
     }
 

@@ -98,7 +98,10 @@ package enum ServerText {
             outlook =
                 stuck.count == 1
                 ? "No other server can take \(first)." : "Of these, \(stuck.count) fit on no other server, including \(first)."
-            advice = "For advice, run `ovm vm migrate \(first) --check`."
+        }
+        // The check gives advice only about a running machine.
+        if let running = stuck.first(where: { $0.status == "Running" }) {
+            advice = "For advice, run `ovm vm migrate \(running.name) --check`."
         }
         let heading = "Server \(name) is in maintenance, but still has \(count). \(outlook)"
         return TextBlocks([TextTable.printable(heading) + "\n", table, TextTable.printable(advice) + "\n"])

@@ -52,8 +52,9 @@ package enum VolumeText {
         let task = disk.task.map { " Task \($0) is in progress." } ?? ""
         let name = "\(disk.kind == "iso" ? "ISO file" : "Disk") \"\(disk.name)\""
         // A rounded size could hide the change that the operator has just made.
-        let exactSize = disk.sizeMiB.isMultiple(of: 1_024) ? size(of: disk) : "\(disk.sizeMiB) MiB"
-        return TextTable.printable("\(name) is \(disk.status) (\(exactSize) in repository \"\(disk.repository)\").\(task)")
+        let exactSize = disk.sizeMiB.isMultiple(of: 1_024) ? "\(disk.sizeMiB / 1_024) GiB" : "\(disk.sizeMiB) MiB"
+        let size = disk.sizeMiB == 0 ? "size unknown," : exactSize
+        return TextTable.printable("\(name) is \(disk.status) (\(size) in repository \"\(disk.repository)\").\(task)")
     }
 
     /// The command that deletes a volume.

@@ -7,8 +7,8 @@ extension OpenAPIProblems {
         "removeRepository": PoolRefusal(
             .repositoryInUse,
             """
-            Repository "main" cannot be removed, because virtual machine web01 has a disk in it. Delete the virtual machine, or detach the \
-            disk.
+            Repository "main" cannot be removed, because virtual machine web01 uses a disk in this repository. Detach that disk, or delete \
+            web01.
             """),
         "createVolume": PoolRefusal(
             .volumeNameTaken, "There is already a disk named \"data01\". Choose another name, or look at that disk: `ovm disk show data01`."

@@ -103,7 +103,7 @@ extension DemoPool {
             }
             say(
                 "\(machine.name) (\(needs.domainType), \(needs.memoryMiB) MiB, \(needs.virtualCPUs) vCPUs) runs on "
-                    + "\(running.server ?? "?"): free afterwards " + scores.joined(separator: ", "))
+                    + "\(running.server ?? "?"). Scores of the servers: " + scores.joined(separator: ", "))
         }
     }
 
@@ -162,8 +162,8 @@ extension DemoPool {
             guard machines.map(\.name) == before, machines.allSatisfy({ $0.status == "Running" }) else { return nil }
             return true
         }
-        let adopted = before.isEmpty ? "nothing to adopt" : "adopted \(before.joined(separator: ", "))"
-        say("Server \(name) is back: caught up to index \(index) (the pool was at \(goal) before), \(adopted)")
+        let machines = before.isEmpty ? "" : " Its virtual machines kept running: \(before.joined(separator: ", "))."
+        say("The agent of \(name) is back and has caught up with all \(index) log entries.\(machines)")
     }
 
     /// The last log index that this server has applied. Only this server is asked.

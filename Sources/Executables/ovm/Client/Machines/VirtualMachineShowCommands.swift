@@ -7,8 +7,8 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ls", abstract: "List the virtual machines.",
         discussion: """
-            The status "PoweredOff, waiting to start" means that a power cut stopped the virtual machine. The pool will restart it \
-            automatically. The last column shows what the restart is waiting for.
+            The status "PoweredOff, waiting to start" means that the pool will start the virtual machine automatically, for example after \
+            a power cut. The last column shows what the start is waiting for.
 
               ovm vm ls
               ovm vm ls -o wide
