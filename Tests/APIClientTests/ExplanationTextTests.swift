@@ -28,7 +28,9 @@ struct ExplanationTextTests {
             servers: [ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)])
         check.cure = "Choose beta."
 
-        #expect(ExplanationText.text(of: check).note == "web01 cannot migrate to the requested server. Choose beta.")
+        #expect(
+            ExplanationText.text(of: check).note
+                == "web01 cannot migrate to the requested server, for the reason in the table. Choose beta.")
     }
 
     @Test("a migration warns of the soft rules that its target breaks, and not of those of other servers")

@@ -102,6 +102,6 @@ struct OlderStateTests {
     func tellsAge(age: Duration?, end: String) {
         let sentence = OlderState(server: "bravo", age: age).sentence
 
-        #expect(sentence == "No Server Pool Master can be reached. The data comes from server bravo" + end)
+        #expect(sentence == "No Server Pool Master can be reached. This output comes from server bravo" + end)
     }
 }

@@ -197,7 +197,7 @@ struct ReconciliationTests {
 
         let ended = try next.machine(machine)
         #expect(ended.status == .poweredOff)
-        #expect(ended.cause.contains("The start failed, because the agent stopped or lost its connection."))
+        #expect(ended.cause.contains("The start failed, because the server's agent exited or lost contact with the pool."))
         #expect(ended.placement == nil)
     }
 

@@ -89,7 +89,7 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .error)
-        #expect(found.cause == "A suspend or migration failed, and afterwards the guest could not be made to run again. It does not.")
+        #expect(found.cause == "A suspend or migration failed, and the guest did not continue afterwards. It does not.")
     }
 
     @Test("the next run of the agent repeats a suspend that was interrupted, and completes it")
@@ -142,7 +142,7 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .poweredOff && found.image == nil && scene.takeOperations().isEmpty)
-        #expect(found.cause.contains(failure ?? "has deleted the memory image"))
+        #expect(found.cause.contains(failure ?? "has deleted the machine's saved memory"))
     }
 
     @Test("a paused guest is not suspended")

@@ -34,7 +34,7 @@ struct DescriptorTests {
                 """
             ), ("<a>", 1, "ends before all elements are closed"), ("", 1, "ends before all elements are closed"),
             ("<a b=c>", 1, "has an attribute without quotation marks"), ("x<a/>", 1, "has text outside of its XML elements"),
-            (String(repeating: "<a>", count: 40), 1, "is nested too deeply"),
+            (String(repeating: "<a>", count: 40), 1, "has XML elements that are nested too deeply"),
         ])
     func refusesXML(text: String, line: Int, reason: String) {
         let mistake = #expect(throws: XMLReader.Mistake.self) { _ = try read(text) }

@@ -60,7 +60,7 @@ struct FormatTests {
 
         for (name, message) in [
             ("backing.qcow2", "depends on a backing file, disk.raw. Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer"),
-            ("data.qcow2", "has its data in another file. Run"),
+            ("data.qcow2", "is incomplete without a separate data file. Run"),
             ("child.vmdk", "depends on a parent VMDK file. Run `qemu-img convert -O qcow2 DISK.vmdk new.qcow2` on a computer"),
             ("flat.vmdk", "is one of several files of a VMDK disk. Run"),
             ("parts.vmdk", "is one of several files of a VMDK disk. Run"),
@@ -110,7 +110,7 @@ struct FormatTests {
             ([0xFD] + Array("7zXZ".utf8), "is compressed with xz. Decompress it with `unxz"),
             (Array("PK".utf8) + [3, 4], "is a ZIP file. Unpack it with `unzip"),
             ([UInt8](repeating: 0, count: 0x8001) + Array("CD001".utf8), "is an ISO file. Upload it with `ovm iso upload`"),
-            ([UInt8](repeating: 0, count: 0x40) + [0x7F, 0x10, 0xDA, 0xBE], "is a disk image of VirtualBox (VDI). Convert it"),
+            ([UInt8](repeating: 0, count: 0x40) + [0x7F, 0x10, 0xDA, 0xBE], "has the unsupported format VDI (VirtualBox). Convert it"),
             (
                 Array("<!DOCTYPE html>".utf8),
                 "is not a valid disk image. The format is unknown, and the size is not a multiple of 512 bytes. Upload"

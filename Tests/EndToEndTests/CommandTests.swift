@@ -330,7 +330,7 @@ struct CommandTests {
         let started = try ovm("vm start homeless")
         let off = try output("server maintenance off alpha")
 
-        #expect(on.hasPrefix("alpha is in maintenance.") && on.contains("erp-db01"), "\(on)")
+        #expect(on.hasPrefix("Server alpha is in maintenance, but still has ") && on.contains("erp-db01"), "\(on)")
         #expect(started.status == 1 && started.errors.contains("maintenance"), "\(started.errors)")
         #expect(off == "alpha is no longer in maintenance.\n")
     }

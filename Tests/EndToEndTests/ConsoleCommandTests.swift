@@ -250,7 +250,10 @@ struct ConsoleCommandTests {
         kill(agent, SIGKILL)
 
         #expect(try session.status() == 1)
-        let sentence = "ovm: The connection to server \(server), which runs the virtual machine, was lost. Connect again"
+        let sentence = """
+            ovm: The connection to server \(server), which runs the virtual machine, was lost. Check the server (`ovm server ls`) and \
+            the virtual machine (`ovm vm ls`). Then open the console again.
+            """
         #expect(session.shown.contains(sentence) && session.shown.hasSuffix(".\n"), "\(session.shown)")
     }
 

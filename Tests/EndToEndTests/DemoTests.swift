@@ -47,7 +47,7 @@ struct DemoTests {
         let stopped = try scene.run("pool", "demo", "--dir", folder, "--stop")
         let late = try scene.run("vm", "ls", "--pool", "\(folder)/pool.json")
 
-        #expect(late.status == 3 && late.errors.contains("start a new one with `ovm pool demo --dir \(folder)`"), "\(late.errors)")
+        #expect(late.status == 3 && late.errors.contains("start a new demo with `ovm pool demo --dir \(folder)`"), "\(late.errors)")
         #expect(running.count == 6)
         #expect(file.servers.map(\.name) == ["alpha", "bravo", "charlie"])
         #expect(file.servers.map(\.data) == ["alpha", "bravo", "charlie"].map { "\(folder)/\($0)" })

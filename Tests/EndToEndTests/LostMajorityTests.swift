@@ -11,7 +11,7 @@ struct LostMajorityTests {
         func ovm(_ line: String) throws -> ProgramScene.Outcome {
             try pool.scene.run(line.split(separator: " ").map(String.init) + ["--pool", "\(pool.folder)/pool.json"])
         }
-        let note = "No Server Pool Master can be reached. The data comes from server \(pool.file.servers[0].name) and is "
+        let note = "No Server Pool Master can be reached. This output comes from server \(pool.file.servers[0].name) and is "
         try pool.scene.eventually("the pool to be whole") { try ovm("vm tag set web01 before yes").status == 0 }
         let healthy = try ovm("vm ls -o json")
         let left = pool.file.servers[0].name
@@ -58,8 +58,8 @@ struct LostMajorityTests {
         #expect(statuses == pool.file.servers.map { "\($0.name) \($0.name == left ? "active" : "unreachable")" }, "\(servers)")
         #expect(json.status == 0 && json.errors.hasPrefix(note))
         #expect(try APIJSON.decode(MachineListDocument.self, from: Data(json.output.utf8)).machines.map(\.name).contains("web01"))
-        #expect(fresh.status == 3 && fresh.output.isEmpty && !fresh.errors.contains("The data comes from"), "\(fresh)")
-        #expect(unknown.status == 1 && unknown.errors.contains("The data comes from server"), "\(unknown)")
+        #expect(fresh.status == 3 && fresh.output.isEmpty && !fresh.errors.contains("This output comes from"), "\(fresh)")
+        #expect(unknown.status == 1 && unknown.errors.contains("This output comes from server"), "\(unknown)")
         let last = try #require(restarted)
         #expect(last.output.contains("before") && last.errors.hasPrefix(note), "\(last)")
     }
@@ -75,7 +75,7 @@ struct LostMajorityTests {
 
         let watch = try pool.scene.launch(["event", "watch", "--pool", file, "-o", "json"])
         try pool.scene.eventually("the stream to begin") {
-            try String(contentsOfFile: watch.output + ".err", encoding: .utf8).contains("The data comes from server")
+            try String(contentsOfFile: watch.output + ".err", encoding: .utf8).contains("This output comes from server")
         }
         for server in pool.file.servers.dropFirst() { try pool.start(server.name) }
 

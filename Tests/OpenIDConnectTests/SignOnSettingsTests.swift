@@ -36,7 +36,7 @@ struct SignOnSettingsTests {
             ("[]", "does not contain a JSON object"), (#"{"clientID": "ovm"}"#, "`issuer` is missing"),
             (#"{"issuer": "https://a.org"}"#, "`clientID` is missing"),
             (#"{"issuer": "http://a.org", "clientID": "ovm"}"#, "`issuer` is not an HTTPS address"),
-            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "`cleintSecret` is not the name of a setting"),
+            (#"{"issuer": "https://a.org", "clientID": "ovm", "cleintSecret": "x"}"#, "has the unknown setting `cleintSecret`"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "roles": {"it": "root"}}"#, "\"root\" is not a role"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "groups": {"it": "a b"}}"#, "\"a b\" is not a valid name"),
             (#"{"issuer": "https://a.org", "clientID": "ovm", "createsAccounts": "yes"}"#, "`createsAccounts` has the wrong type"),

@@ -53,7 +53,7 @@ import WireFormat
         // Four attempts on two channels show that the agent keeps trying. It logs a permanent cause once for each channel.
         try await eventually("no further attempts") { second.ends.count >= 4 && second.ends.prefix(2).allSatisfy(\.isClosed) }
         #expect(agent.events.events == [])
-        #expect(agent.log.lines.count <= 2 && agent.log.text.contains("claimed to be a different server"))
+        #expect(agent.log.lines.count <= 2 && agent.log.text.contains("gave a false identity"))
         await agent.network.close()
         await second.close()
     }

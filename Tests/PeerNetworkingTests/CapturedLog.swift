@@ -7,7 +7,7 @@ final class CapturedLog: Sendable {
 
     var lines: [String] { state.withLock { $0 } }
     /// The lines about closed incoming connections.
-    var endings: [String] { lines.filter { $0.contains("to this agent ended") } }
+    var endings: [String] { lines.filter { $0.contains(": A connection from ") || $0.contains(": The connection from ") } }
     var text: String { lines.joined(separator: "\n") }
 
     var logger: Logger { Logger(label: "test") { _ in Handler(log: self) } }

@@ -17,7 +17,7 @@ import WireFormat
             try removed.knows([agents[0]])
 
             try await eventually("nothing was refused") { !agents[0].log.endings.isEmpty }
-            #expect(agents[0].log.endings.allSatisfy { $0.contains("ID 3, but its TLS key is not registered") })
+            #expect(agents[0].log.endings.allSatisfy { $0.contains("ID 3, but this server does not know its TLS key") })
             #expect(removed.events.events.allSatisfy { $0 == .unreachable(ServerID(1)) })
             await removed.network.close()
             try await agents[1].reaches(agents[0])
@@ -41,7 +41,7 @@ import WireFormat
                     machine: VirtualMachineID(7), name: request.name, epoch: PlacementEpoch(3), peer: ServerID(2), isLive: false,
                     bandwidth: nil, memory: Mebibytes(16)))
         }
-        try await eventually("no attempt failed") { agent.log.text.contains("ID 2, but its TLS key is not registered") }
+        try await eventually("no attempt failed") { agent.log.text.contains("ID 2, but this server does not know its TLS key") }
 
         #expect(forger.ends.count >= 3 && forger.ends.allSatisfy { $0.frames == [] })
         #expect(agent.events.count(.connected(ServerID(2))) == 0)
@@ -150,7 +150,7 @@ import WireFormat
         try end.send(wrong.frame(in: scene.pool.id))
 
         try await eventually("not refused") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("The other side sent an unexpected message, or claimed"))
+        #expect(scene.agent.log.endings[0].contains("the other side sent an unexpected message, or gave a false identity"))
         #expect(end.frames == [] && scene.agent.events.events == [])
         try await scene.provesAgentServes()
         await scene.close()

@@ -26,7 +26,7 @@ import WireFormat
         let stranger = try await FrameChannel.connect(to: scene.agent, nil)
 
         try await eventually("not disconnected") { stranger.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("The other side did not complete the handshake in time"))
+        #expect(scene.agent.log.endings[0].contains("the other side did not complete the handshake in time"))
         await scene.close()
     }
 
@@ -40,7 +40,7 @@ import WireFormat
         end.send(length: 40, [1, 2, 3])
 
         try await eventually("not disconnected") { end.isClosed && scene.agent.log.endings.count == 1 }
-        #expect(scene.agent.log.endings[0].contains("The other side did not complete the handshake in time"))
+        #expect(scene.agent.log.endings[0].contains("the other side did not complete the handshake in time"))
         await scene.close()
     }
 

@@ -183,7 +183,8 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let sender = await failure { try await scene.sending.network.openTransfer(there) }
             let receiver = await failure { try await scene.receiving.network.awaitTransfer(here) }
 
-            #expect(sender == "Server server2 aborted the transfer. The agent was not ready to receive the machine within 0 s.")
+            #expect(
+                sender == "Server server2 aborted the transfer. The target server's agent was not ready to receive the machine within 0 s.")
             #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)
             #expect(await scene.receiving.awaitedTransfers == 0)
@@ -294,7 +295,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let (near, far) = try await scene.way()
             let (end, frame) = try await scene.answer(to: 1)
 
-            #expect(frame == .transferEnd(TransferFailure("The reason was a duplicate connection from the source server.")))
+            #expect(frame == .transferEnd(TransferFailure("The source server had opened a second connection for the same migration.")))
             try await eventually("the connection stays open") { end.isClosed }
             try await near.write([5])
             #expect(try await far.read() == [5])
@@ -305,7 +306,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             try await eventually("no call") { await scene.receiving.waitingCalls == 1 }
             #expect(
                 try await scene.answer(to: 1, machine: 8).frame
-                    == .transferEnd(TransferFailure("The reason was a duplicate connection from the source server.")))
+                    == .transferEnd(TransferFailure("The source server had opened a second connection for the same migration.")))
             #expect(await scene.receiving.waitingCalls == 1)
         }
     }

@@ -188,7 +188,7 @@ struct FilterTests {
         }
 
         #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("If the disk's file is in a storage folder that is not mounted"))
+        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Check that the disk's storage is mounted"))
         #expect(cure(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
         #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
         #expect(
@@ -199,7 +199,7 @@ struct FilterTests {
         #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).contains("--preferred SERVER"))
         let image = ImagePlace(server: ServerID(2), name: names[1], root: nil)
         #expect(cure(.imageNotReached(image), .stopped).hasPrefix("Start the agent on server beta"))
-        #expect(cure(.runsThere).contains("needs another server"))
+        #expect(cure(.runsThere).contains("Add another server to the pool"))
     }
 
     @Test("a guest resumes only on CPUs with all features of its former CPUs; unknown features do not matter")

@@ -118,7 +118,7 @@ struct DeathTests {
 
         expectRefused(same, .serverDeclaredDead)
         guard case .refused(let refusal) = same else { return }
-        #expect(refusal.message.hasSuffix("Reboot server beta."))
+        #expect(refusal.message.hasSuffix("Reboot beta to stop all virtual machines on it."))
         #expect(shown?.finding == .refused(.dead))
         #expect(other == .done(.none))
         let beta = try pool.beta

@@ -145,7 +145,7 @@ struct HostAccessTests {
         scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users//"])))
 
         #expect(scene.state.settings.releasedPaths == ["/dev/mapper"])
-        let withdrawal = "Accounts with the role `user` or `manager` may no longer attach the files in /OVS/users as disks."
+        let withdrawal = "Accounts with the role `user` or `manager` are no longer allowed to use the files in /OVS/users as disks."
         #expect(scene.state.events.events.last?.text == withdrawal)
     }
 

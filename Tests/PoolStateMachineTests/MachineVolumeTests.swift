@@ -115,7 +115,7 @@ struct MachineVolumeTests {
         pool.scene.report(Self.task(of: machine), .done(StorageFindings(size: Mebibytes(1_000))))
 
         #expect(machine.waitsForStart && pool.scene.state.awaitedStarts == [AwaitedStart.orderOfNew: [machine.id]])
-        #expect(outlook == .impossible && obstacle?.contains("starts when its disk \"web\" is ready") == true)
+        #expect(outlook == .impossible && obstacle?.contains("will start when its disk \"web\" is ready") == true)
         expectRefused(early, .noServerFits)
         #expect(pool.scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))
         _ = try pool.scene.task(pool.scene.apply(start, by: .master(PoolScene.one)))

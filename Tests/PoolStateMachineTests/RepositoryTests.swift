@@ -83,7 +83,7 @@ struct RepositoryTests {
         let done = pool.scene.apply(remove)
 
         expectRefused(used, .repositoryInUse)
-        #expect(Self.message(used).contains("virtual machine web has a disk in it"))
+        #expect(Self.message(used).contains("virtual machine web uses a disk in this repository"))
         expectRefused(busy, .repositoryInUse)
         #expect(done == .done(.none) && pool.scene.state.repositories.isEmpty && pool.scene.state.volumes.isEmpty)
         #expect(pool.scene.state.inconsistency == nil)

@@ -105,7 +105,7 @@ struct RuleTests {
         try scene.start(machines[1])
 
         let placed = try #require(scene.state.events.events.last { $0.kind == "vm-placed" })
-        #expect(placed.text.hasSuffix(" goes against the soft rule \"spread\", because alpha hosts a."))
+        #expect(placed.text.hasSuffix(" Choosing alpha breaks the soft rule \"spread\", because alpha hosts a."))
     }
 
     @Test(

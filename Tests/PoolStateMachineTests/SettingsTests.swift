@@ -49,7 +49,7 @@ struct SettingsTests {
         let events = scene.state.events.events.filter { $0.index == scene.state.appliedIndex }
         #expect(
             events.map(\.text) == [
-                "The CPU overcommit ratio was changed from 4 to 6.", "The limit of voting servers was changed from 5 to 3.",
+                "The CPU overcommit ratio was changed from 4 to 6.", "The maximum number of voting servers was changed from 5 to 3.",
                 "The pool setting `--voter-replacement` was changed from 600 s to 3600 s.",
             ])
         #expect(events.allSatisfy { $0.kind == "setting-changed" && $0.objectKind == "pool" && $0.object == "test" })

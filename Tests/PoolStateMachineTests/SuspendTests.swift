@@ -132,7 +132,7 @@ struct SuspendTests {
         expectRefused(other, .staleObservation)
         #expect(removed == .done(.none) && pool.state(of: task) == .done)
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("has deleted the memory image"))
+        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("has deleted the machine's saved memory"))
         expectRefused(pool.removed(), .staleObservation)
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -146,7 +146,8 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
-        #expect(machine.cause.contains("Server beta is unreachable, so it cannot delete the memory image"))
+        #expect(
+            machine.cause.contains("saved memory could not be deleted from the shared storage /OVS, because server beta is unreachable"))
     }
 
     /// The requests that can replace a task that waits for a stopped agent.
@@ -187,7 +188,9 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
-        #expect(machine.cause.contains("Server beta was removed from the pool before it could delete the memory image"))
+        #expect(
+            machine.cause.contains(
+                "saved memory is probably still on the shared storage /OVS, because server beta was removed from the pool"))
         #expect(pool.scene.state.inconsistency == nil)
     }
 

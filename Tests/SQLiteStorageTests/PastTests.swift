@@ -203,6 +203,7 @@ struct PastTests {
 
         let refused = await refusal { () throws(PastError) in _ = try await storage.pastBeginning(before: LogIndex(8)) }
 
-        #expect(refused == .failed(.cannotOpen(path: folder.database, reason: "The cause is that the agent is stopping.")))
+        let reason = "The database was closed, because the agent is stopping."
+        #expect(refused == .failed(.cannotOpen(path: folder.database, reason: reason)))
     }
 }

@@ -76,7 +76,8 @@ import Testing
         scene.advance(milliseconds: 5_000)
 
         #expect(server.host.domainReports.map(\.state) == [.paused])
-        #expect(try scene.machine("vm0").cause.contains("The start failed, because the agent stopped or lost its connection."))
+        let cause = try scene.machine("vm0").cause
+        #expect(cause.contains("The start failed, because the server's agent exited or lost contact with the pool."))
         #expect(scene.report.counts.starts == 0)
         #expect(scene.report.violations == [])
     }

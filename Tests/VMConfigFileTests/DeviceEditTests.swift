@@ -100,7 +100,7 @@ struct DeviceEditTests {
         #expect(try refusal(.detachInterface("2")).kind == .absent)
         #expect(try refusal(.insertMedium(target: "/a.iso", drive: "xvda")).cure == "Choose one of these: hdc.")
         #expect(try refusal(.insertMedium(target: "a.iso", drive: "hdc")).kind == .malformed)
-        #expect(try refusal(.ejectMedium(drive: "hdc"), "name = 'a'\n").cure == "The virtual machine has no CD drives.")
+        #expect(try refusal(.ejectMedium(drive: "hdc"), "name = 'a'\n").cure == "It has no CD drives at all.")
     }
 
     @Test("a single element is read as in its list")

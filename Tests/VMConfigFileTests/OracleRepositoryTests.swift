@@ -145,7 +145,7 @@ struct OracleRepositoryTests {
             ),
             (
                 ["running_pool/12_web01/b.img": 5 << 20], [:], "running_pool/12_web01/b.img",
-                "No virtual machine uses running_pool/12_web01/b.img (5 MiB)."
+                "The file running_pool/12_web01/b.img (5 MiB) is not used by any adopted virtual machine."
             ),
             (
                 ["running_pool/20_a/vm.cfg": 9, "running_pool/21_a/vm.cfg": 9],

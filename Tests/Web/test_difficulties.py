@@ -4,7 +4,7 @@ import signal
 import pytest
 from playwright.sync_api import Error, expect
 
-from conftest import PASSWORD, Screen, eventually, launch
+from conftest import HERE, PASSWORD, Screen, eventually, launch
 
 
 def test_no_master(tab, pool, halted):
@@ -79,8 +79,7 @@ def test_advice_if_no_server_fits(tab, pool):
     screen.check(isProvoked=True)
 
 
-def test_advice_names_buttons_instead_of_commands(tab):
-    page = tab().open("")
+def test_advice_names_buttons_instead_of_commands(browser):
     cases = {
         "To start the machine, run `ovm vm start web01`.": "To start the machine, choose “Start”.",
         "Stop the machine first: `ovm vm stop web01`.": "Stop the machine first.",
@@ -88,11 +87,15 @@ def test_advice_names_buttons_instead_of_commands(tab):
         "Check whether the change was made, or send the request again with the same Idempotency-Key.":
             "Check whether the change was made. If not, try again.",
     }
+    # The served pages are packed into one file, so an empty page loads this module from its source.
+    source = (HERE / "../../Sources/Pages/base/sentences.js").read_text()
+    page = browser.new_page()
     shown = page.evaluate(
-        """async (texts) => {
-          const { withoutCommands } = await import(new URL("sentences.js", document.querySelector("script[type=module]").src));
+        """async ([source, texts]) => {
+          const { withoutCommands } = await import("data:text/javascript," + encodeURIComponent(source));
           return texts.map(withoutCommands);
-        }""", list(cases))
+        }""", [source, list(cases)])
+    page.close()
     assert shown == list(cases.values())
 
 

@@ -169,7 +169,8 @@ package struct ServerView: Sendable {
         if mustJoinAgain {
             return """
                 An earlier `ovm pool recover` has excluded server \(name) from the pool. Switch \(name) off, so that none of its virtual \
-                machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`.
+                machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. \
+                Afterwards, \(name) can join again with an empty data directory.
                 """
         }
         let start = "Make sure that the agent runs on server \(name) (`systemctl start ovm-agent`)"

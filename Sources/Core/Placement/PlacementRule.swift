@@ -94,10 +94,10 @@ package struct RuleConflict: Hashable, Sendable {
     /// The broken soft rule and the reason, as a text that follows "breaks".
     package func breach(on server: ServerName) -> String {
         let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"
-        guard let machines else { return rule }
+        guard let machines, let partners else { return rule }
         switch kind {
         case .antiAffinity: return "\(rule), because \(server) hosts \(machines)"
-        case .affinity: return "\(rule). By that rule, the machine should run on the same server as \(machines)"
+        case .affinity: return "\(rule). By that rule, the machine should run together with \(partners)"
         }
     }
 

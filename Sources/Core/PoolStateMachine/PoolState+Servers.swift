@@ -67,7 +67,7 @@ extension PoolState {
         server.death = nil
         server.boot = hello.boot
         server.run = hello.run
-        endMigrations(with: server, event: "was disconnected, because its agent was restarted", wasBooted: wasBooted, entry)
+        endMigrations(with: server, event: "restarted its agent during the migration", wasBooted: wasBooted, entry)
         let isBoundNow = server.hardware == nil && hello.hardware != nil
         server.hardware = server.hardware ?? hello.hardware
         server.facts = hello.facts
@@ -125,9 +125,7 @@ extension PoolState {
         }
         let obstacle = PoolLimits.bounded(obstacle)
         guard server.isSessionOpen || server.obstacle != obstacle else { return .none }
-        if server.isSessionOpen {
-            endMigrations(with: server, event: "was disconnected, because its agent was restarted", wasBooted: false, entry)
-        }
+        if server.isSessionOpen { endMigrations(with: server, event: "restarted its agent during the migration", wasBooted: false, entry) }
         servers[id]?.isSessionOpen = false
         servers[id]?.obstacle = obstacle
         servers[id]?.changedAt = appliedIndex

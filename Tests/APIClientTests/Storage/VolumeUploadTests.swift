@@ -113,7 +113,7 @@ struct VolumeUploadTests {
                 try await VolumeUpload(OutgoingFile(path: path), to: "debian", client).run { _ in }
             }
 
-            #expect(error?.message.contains("Continue with the original file") == true && error?.exitCode == 1)
+            #expect(error?.message.contains("Continue that upload with the right file") == true && error?.exitCode == 1)
             #expect(!server.heard.contains { $0.method == .PATCH })
         }
     }

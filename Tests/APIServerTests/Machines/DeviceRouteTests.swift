@@ -130,7 +130,7 @@ struct DeviceRouteTests {
             ("POST", "/v1/vms/web01/interfaces", #"{"interface": "mac=x"}"#, 422, "MAC address"),
             ("POST", "/v1/vms/web01/interfaces", #"{"bridge": "xenbr0"}"#, 400, "is missing the key"),
             ("DELETE", "/v1/vms/web01/disks/xvdz", "", 404, "Choose one of these: xvda, hdc"),
-            ("DELETE", "/v1/vms/web01/interfaces/2", "", 404, "There is no interface"),
+            ("DELETE", "/v1/vms/web01/interfaces/2", "", 404, "The virtual machine has no interface"),
             ("PUT", "/v1/vms/web01/cds/xvda", #"{"path": "/OVS/a.iso"}"#, 404, "Choose one of these: hdc"),
             ("PUT", "/v1/vms/web01/cds/hdc", #"{"path": "a.iso"}"#, 422, "begins with a slash"),
             ("PUT", "/v1/vms/web01/cds/hdc", #"{"path": ""}"#, 400, "To eject a CD, use the HTTP method DELETE"),

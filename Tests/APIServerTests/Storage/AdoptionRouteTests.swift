@@ -49,7 +49,7 @@ struct AdoptionRouteTests {
                 "iso EL5-U3 new", "disk asm0 new", "template EL5 new", "vm web01 new", "file running_pool/13_lost left-out",
                 "file running_pool/13_lost/System.img left-out",
             ])
-        #expect(report.remaining == 4 && report.objects.last?.notes.first?.contains("No virtual machine uses") == true)
+        #expect(report.remaining == 4 && report.objects.last?.notes.first?.contains("is not used by any adopted virtual machine") == true)
         #expect(await storage.scene.gateway.state.appliedIndex == index)
     }
 
