@@ -53,9 +53,7 @@ package enum EnvironmentError: Error, Hashable, Sendable {
             Delete \(path) only if its pool no longer exists.
             """
         case .badConfiguration(let path, let reason):
-            """
-            \(path) cannot be used, because \(reason). Correct the file, or restore this one file from a backup.
-            """
+            "\(path) cannot be used, because \(reason). Correct the file, or restore this one file from a backup."
         case .outdated(let path, let runs, let server):
             """
             The data directory \(path) is an old copy. This server (\(server)) lacks the pool's recent changes.

@@ -58,9 +58,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
             "Only a guest that has crashed or shut down can be dumped. This guest (domain \(number)) is in another state."
         case .notSuspended(let number): "The guest (domain \(number)) was expected to be suspended, but is not."
         case .suspendCutShort(let number):
-            """
-            The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run.
-            """
+            "The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run."
         case .noSuchImage(let path):
             "The memory image \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."
         case .anotherDomainCame: "The source server sent a different virtual machine than the target server expected."

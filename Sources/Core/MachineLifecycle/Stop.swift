@@ -107,9 +107,7 @@ extension MachineStep {
         let server = servers[image.server]
         guard server.isHeard else {
             return forgetImage(
-                """
-                Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable.
-                """
+                "Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable."
             )
         }
         explain("A stop was requested for the suspended machine, so server \(server.name) is deleting its saved memory.")

@@ -121,9 +121,7 @@ extension PlacementRefusal {
             return "Add a server that has compatible CPUs. \(discard)"
         case .processorDiffers, .hypervisorOlder:
             return
-                """
-                This prevents only a migration. After you stop the machine, the pool can start it on such a server.
-                """
+                "This prevents only a migration. After you stop the machine, the pool can start it on such a server."
         case .storageNotShared:
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."
                 + " `ovm storage ls` lists the repositories."

@@ -74,9 +74,7 @@ extension PoolState {
         guard let token = account.tokens.first(where: { $0.number == number }) else {
             throw Refused(
                 .tokenNotFound,
-                """
-                Account \(account.name) has no token with the number \(number). List its tokens: `ovm account token ls \(account.name)`.
-                """)
+                "Account \(account.name) has no token with the number \(number). List its tokens: `ovm account token ls \(account.name)`.")
         }
         var changed = account
         changed.tokens.removeAll { $0.number == number }

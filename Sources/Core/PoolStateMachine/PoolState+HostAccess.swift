@@ -18,9 +18,7 @@ extension PoolState {
         guard let settings else {
             throw Refused(
                 .administratorNeeded,
-                """
-                The agent that received the request is too old to check the configuration. Ask an administrator to update that agent.
-                """)
+                "The agent that received the request is too old to check the configuration. Ask an administrator to update that agent.")
         }
         let created = Set(plan.map { path(of: $0.volume) })
         let others = disks.filter { !created.contains(StoragePath.normalized($0.path)) }

@@ -112,9 +112,7 @@ extension PoolState {
         guard volume.kind == .disk else {
             throw Refused(
                 .volumeStateForbids,
-                """
-                \(volume.subject) cannot be resized. Only disks of virtual machines can be resized.
-                """)
+                "\(volume.subject) cannot be resized. Only disks of virtual machines can be resized.")
         }
         try requireReady(volume)
         try requireUnread(volume)

@@ -16,9 +16,7 @@ final class OpenImage: ByteSource {
             close(descriptor)
             throw VolumeError(
                 .other,
-                """
-                The server's copy of \(PlainText.shown(name)) is not a regular file. Upload the file again.
-                """
+                "The server's copy of \(PlainText.shown(name)) is not a regular file. Upload the file again."
             )
         }
         length = Int64(max(0, lseek(descriptor, 0, SEEK_END)))

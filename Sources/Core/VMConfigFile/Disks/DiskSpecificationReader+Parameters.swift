@@ -24,9 +24,7 @@ extension DiskSpecificationReader {
             throw refusal(
                 cause: "The disk format \(DisplayText.quoted(value)) is unknown.",
                 cure:
-                    """
-                    Use raw, qcow, qcow2, vhd or qed. Also check the order of the disk's fields: TARGET,FORMAT,VDEV,ACCESS.
-                    """
+                    "Use raw, qcow, qcow2, vhd or qed. Also check the order of the disk's fields: TARGET,FORMAT,VDEV,ACCESS."
             )
         }
         if given.contains(.format) && disk.format != format { throw refuseSecond("format", value) }

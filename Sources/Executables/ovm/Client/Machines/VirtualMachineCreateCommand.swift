@@ -42,9 +42,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var start = false
     @Option(
         help: ArgumentHelp(
-            """
-            The servers that may run the virtual machine (default: all). Despite the option's name, the pool never uses any other server.
-            """,
+            "The servers that may run the virtual machine (default: all). Despite the option's name, the pool never uses any other server.",
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?

@@ -85,9 +85,7 @@ struct PoolSetCommand: AsyncParsableCommand {
         let hasPaths = !(release + unrelease).isEmpty
         guard cpuOvercommit != nil || voterLimit != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
-                """
-                Nothing to change. Add --cpu-overcommit, --voter-limit, --voter-replacement, --release, --unrelease or --correct-time.
-                """)
+                "Nothing to change. Add --cpu-overcommit, --voter-limit, --voter-replacement, --release, --unrelease or --correct-time.")
         }
     }
 
