@@ -95,7 +95,7 @@ struct AgentConfigurationTests {
             let error = try written { $0[key] = value }
 
             #expect(
-                error == "agent.json cannot be used, because \(reason). Correct the file, or restore only this file from a backup.",
+                error == "agent.json cannot be used, because \(reason). Correct the file, or restore this one file from a backup.",
                 "\(key)")
         }
     }

@@ -49,7 +49,7 @@ struct DataDirectoryTests {
 
             #expect(
                 error?.message == """
-                    Other users can access \(directory.path) (mode \(String(given, radix: 8))), but it contains secrets. \
+                    \(directory.path) contains secrets and must be private, but other users can access it (mode \(String(given, radix: 8))). \
                     Run `chmod go= \(directory.path)`, then try again.
                     """)
             #expect(mode(of: directory.path) == UInt32(given))
@@ -141,7 +141,8 @@ struct DataDirectoryTests {
                 refusal { () throws(EnvironmentError) in _ = try directory.read(path, limit: path == paths[3] ? 2 : 3) }
             }
 
-            #expect(errors[0]?.message.hasPrefix("Other users can access \(paths[0]) (mode 640)") == true)
+            #expect(errors[0]?.message.hasPrefix("\(paths[0]) contains secrets") == true)
+            #expect(errors[0]?.message.contains("(mode 640)") == true)
             #expect(errors[1] == .system(operation: "read", path: paths[1], code: ELOOP))
             #expect(errors[2] == .refused(operation: "read", path: paths[2], reason: "it is not a file"))
             #expect(errors[3] == .refused(operation: "read", path: paths[3], reason: "the file is larger than 2 bytes"))

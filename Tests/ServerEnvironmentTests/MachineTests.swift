@@ -130,7 +130,10 @@ struct MachineTests {
 
             let error = refusal { () throws(EnvironmentError) in _ = try BootIdentifier.read(path: file) }
 
-            #expect(error == .refused(operation: "read the boot identifier from", path: file, reason: "no UUID was found"))
+            #expect(
+                error
+                    == .refused(
+                        operation: "read the boot identifier from", path: file, reason: "the file is unreadable or contains no UUID"))
         }
     }
 

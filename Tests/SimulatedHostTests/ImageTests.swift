@@ -39,7 +39,7 @@ import Testing
                 && told.events.map { $0.split(separator: " ")[2] } == ["paused", "imageWritten(path:"])
         #expect(built == .done && kept == [Self.path] && run == .done && scene.model.images.isEmpty)
         guard case .failed(let cause) = second else { return #expect(Bool(false), "\(String(describing: second))") }
-        #expect(cause.contains("already has the name") || cause.contains("is missing"))
+        #expect(cause.contains("is already in use") || cause.contains("is missing"))
     }
 
     @Test("only one of two domains built from the same image can run")

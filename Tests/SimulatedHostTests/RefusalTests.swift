@@ -18,9 +18,9 @@ struct RefusalTests {
         let uuid = scene.perform(.createPaused(try Scene.specification(2, uuid: UniqueIdentifier(high: 0, low: 1))))
         let taken = scene.perform(.createPaused(try Scene.specification(3)))
 
-        #expect(name == .failed(cause: "Domain 1 already has the name machine-1."))
-        #expect(uuid == .failed(cause: "Domain 1 already has the UUID 00000000-0000-0000-0000-000000000001."))
-        #expect(taken == .failed(cause: "Domain 2 already has the name machine-3."))
+        #expect(name == .failed(cause: "The machine's name (machine-1) is already in use by domain 1."))
+        #expect(uuid == .failed(cause: "The machine's UUID (00000000-0000-0000-0000-000000000001) is already in use by domain 1."))
+        #expect(taken == .failed(cause: "The machine's name (machine-3) is already in use by domain 2."))
         #expect(scene.model.domainReports == before)
     }
 

@@ -116,7 +116,7 @@ struct DownloadTests {
     func refusesLocalServices() async throws {
         let (result, content) = try await download("/debian.iso", allowsLocal: false)
 
-        #expect(result.cause?.contains("that address is local to the server") == true)
+        #expect(result.cause?.contains("that address is local to the Xen server") == true)
         #expect(content == nil)
     }
 

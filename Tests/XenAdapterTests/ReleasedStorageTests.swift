@@ -31,7 +31,7 @@ import XenAdapter
 
             #expect(try refusal("users/a.img") == nil && refusal("users/in") == nil)
             for name in ["users/out", "users/sub/out", "users/device", "users/up/secret"] {
-                #expect(try refusal(name)?.contains("is a link to a file that only administrators may attach") == true, "\(name)")
+                #expect(try refusal(name)?.contains("is a symbolic link to a file that only administrators may attach") == true, "\(name)")
             }
             // Xen reports a missing file, and an administrator may name files elsewhere.
             #expect(try refusal("users/gone") == nil && refusal("secret") == nil)
