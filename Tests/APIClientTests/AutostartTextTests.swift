@@ -23,10 +23,23 @@ struct AutostartTextTests {
         let usual = MachineText.table(of: [Self.machine("web01")]).text
         let lines = MachineText.table(of: [waiting, Self.machine("web01")]).text.split(separator: "\n")
 
-        #expect(!usual.contains("WHY NOT RUNNING") && !usual.contains("should run"))
+        #expect(!usual.contains("WHY NOT RUNNING") && !usual.contains("waiting to start"))
         #expect(lines[0].hasSuffix("WHY NOT RUNNING"))
         #expect(lines[1].contains("PoweredOff, waiting to start") && lines[1].hasSuffix("It starts in a moment."))
-        #expect(!lines[2].contains("should run"))
+        #expect(!lines[2].contains("waiting to start"))
+    }
+
+    @Test("a machine whose automatic start was given up is not waiting")
+    func marksGivenUp() {
+        let failed = Self.machine("db01", "Error", obstacle: "The automatic start failed 3 times.")
+
+        #expect(MachineText.table(of: [failed]).text.contains("Error, automatic start failed"))
+    }
+
+    @Test("the message after an operation is a sentence for every status")
+    func confirms() {
+        #expect(MachineText.sentence(of: Self.machine("db01")) == "db01 is PoweredOff.")
+        #expect(MachineText.sentence(of: Self.machine("db01", "Error")) == "db01 has the status Error. `ovm vm show db01` shows the cause.")
     }
 
     @Test("a machine is shown with its settings and the cause; the same cause is not shown twice")

@@ -65,7 +65,7 @@ struct RefusalTests {
         let absent = scene.perform(.unpause(domain: 99))
 
         #expect(building == .failed(cause: "Domain 2 is still being built."))
-        #expect(again == .failed(cause: "Domain 1 cannot be unpaused, because it is not paused."))
+        #expect(again == .failed(cause: "The hypervisor reports that domain 1 is not paused."))
         #expect(ended == .failed(cause: "Domain 1 has already shut down or crashed."))
         #expect(absent == .failed(cause: "Domain 99 does not exist."))
     }

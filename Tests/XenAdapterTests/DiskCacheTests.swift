@@ -28,7 +28,7 @@ import XenAdapter
             try FileManager.default.createSymbolicLink(atPath: "\(folder)/loop", withDestinationPath: "loop")
 
             let failure = #expect(throws: DiskFailure.self) { try DiskCache.sync("\(folder)/loop", blockDevices: folder) }
-            #expect(failure?.reason == "The system could not access \(folder)/loop: Too many levels of symbolic links.")
+            #expect(failure?.reason == "The server could not access \(folder)/loop: Too many levels of symbolic links.")
             #expect(failure?.isFinal == false)
         }
     }

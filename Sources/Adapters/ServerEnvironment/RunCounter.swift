@@ -76,7 +76,7 @@ package struct RunCounter: Hashable, Sendable {
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
                     If you are sure that nobody restored the directory, run `rm -f \(innerFile) \(outerFile)`. Otherwise, remove this \
-                    server from the pool\(deletion). Then join it again with an empty data directory.
+                    server from the pool\(deletion). Then join the server again with an empty data directory.
                     """)
         }
         return number

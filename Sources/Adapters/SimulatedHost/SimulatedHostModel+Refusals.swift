@@ -46,7 +46,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .noSuchDisk(let path): "The disk \(path) is outside the folders that this server allows for disks."
         case .tooManyDomains: "The host already has \(SimulatedHostLimits.domains) domains, which is its limit."
         case .stillBuilding(let number): "Domain \(number) is still being built."
-        case .notPaused(let number): "Domain \(number) cannot be unpaused, because it is not paused."
+        case .notPaused(let number): "The hypervisor reports that domain \(number) is not paused."
         case .notRunning(let number): "Domain \(number) is not running."
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."

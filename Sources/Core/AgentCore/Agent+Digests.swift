@@ -97,7 +97,7 @@ extension Agent {
                     .error,
                     """
                     Server \(name) and this server have different pool data at log entry \(index). If \(name) has the wrong data, its \
-                    agent will log the repair steps and exit. Check with `journalctl -u ovm-agent` on \(name).
+                    agent will exit, and its log will tell you how to repair the server. Check with `journalctl -u ovm-agent` on \(name).
                     """))
         }
     }

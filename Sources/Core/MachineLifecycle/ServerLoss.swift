@@ -19,7 +19,7 @@ extension VirtualMachine {
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
             cause: """
-                Server \(step.server.name) became unreachable during this task (\(order.action.noun)), so its result is unknown. \
+                Server \(step.server.name) became unreachable before the \(order.action.noun) had finished, so the result is unknown. \
                 \(step.server.cureOfInterruption)
                 """)
         return step
@@ -55,7 +55,7 @@ extension VirtualMachine {
         let loss =
             placement.image == nil
             ? ""
-            : " The machine was resuming and may have written to its disks, so its saved memory is no longer safe to use."
+            : " The guest was resuming and may have written to its disks, so its saved memory is no longer safe to use."
                 + " The next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step

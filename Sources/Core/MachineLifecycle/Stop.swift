@@ -110,7 +110,7 @@ extension MachineStep {
                 "Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable."
             )
         }
-        explain("A stop was requested for the suspended machine, so server \(server.name) is deleting its saved memory.")
+        explain("A stop was requested for the suspended machine, so server \(server.name) is deleting the machine's saved memory.")
     }
 
     /// Ends the stop of a suspended machine.

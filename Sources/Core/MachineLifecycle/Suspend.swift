@@ -23,7 +23,7 @@ extension VirtualMachine {
         _ = step.adopt()
         guard case .suspend(let image, isWhole: false)? = step.machine.placement?.order?.action else { return step }
         step.machine.placement?.order?.action = .suspend(image, isWhole: true)
-        if step.server.isHeard { step.explain("The guest's memory was saved. Its domain is being destroyed.") }
+        if step.server.isHeard { step.explain("The guest's memory was saved. The Xen domain is now being destroyed.") }
         return step
     }
 

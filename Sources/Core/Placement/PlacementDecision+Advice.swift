@@ -121,12 +121,19 @@ extension PlacementRefusal {
             return "Add a server that has compatible CPUs. \(discard)"
         case .processorDiffers, .hypervisorOlder:
             return
-                "This prevents only a migration. After you stop the machine, the pool can start it on such a server."
+                """
+                This difference matters only while the machine runs. If you stop the machine, the pool may choose \(server) for the next \
+                start.
+                """
         case .storageNotShared:
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."
                 + " `ovm storage ls` lists the repositories."
         case .withoutRole:
-            return "The pool needs a server with the role `vm`. To add one, first create a join token: `ovm pool token create`."
+            return
+                """
+                The pool needs a server with the role `vm`. To add a new server with that role, first create a join token: `ovm pool token \
+                create`.
+                """
         case .notPreferred, .leftOut, .runsThere, .seenOutside, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
             .repositoryNotSeen, .storageNotMounted:
             return nil

@@ -24,7 +24,7 @@ extension PoolState {
                 others can start on the server until memory is free.
                 """
         } else if former > .zero {
-            consequence = " The memory is now enough for the machines on the server, which need \(reserved.memory)."
+            consequence = " The shortage of memory is over, because its virtual machines need only \(reserved.memory)."
         }
         if let time = facts.slowWriteTime {
             let milliseconds = time.wholeNanoseconds / 1_000_000

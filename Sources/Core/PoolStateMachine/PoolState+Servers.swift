@@ -131,7 +131,7 @@ extension PoolState {
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .sessionBlocked,
-            "The pool has stopped using server \(server.name). \(obstacle)")
+            "The pool cannot use server \(server.name) for now. \(obstacle)")
         moveJobs(from: id, entry)
         return .none
     }
@@ -383,7 +383,7 @@ extension PoolState {
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
             throw Refused(
                 .serverNameTaken,
-                "The joining server's data directory has the identity of server \(known.name). Join with an empty data directory.")
+                "The joining server's data directory already belongs to server \(known.name). Join with an empty data directory.")
         }
         guard active.count < PoolLimits.servers else {
             throw Refused(.tooManyServers, "The pool has reached its limit of \(PoolLimits.servers) servers. Remove one first.")

@@ -132,8 +132,8 @@ extension PoolState {
             That domain has stopped.
             """
         let result =
-            machine.placement.map { "The machine is now only on server \(directory[$0.server].name)." }
-            ?? "It no longer blocks the machine."
+            machine.placement.map { "The pool's own domain of the machine is still on server \(directory[$0.server].name)." }
+            ?? "The pool can use the machine again."
         note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }
 }

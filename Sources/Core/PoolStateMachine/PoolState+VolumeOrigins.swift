@@ -70,8 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) is not a disk yet, so it cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle), only of \
-                    \(original.kind == .iso ? "another ISO file" : "a disk"). Choose another source, or change the request's field `kind`.
+                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle). To copy it, set the request's field \
+                    `kind` to `\(original.kind == .iso ? "iso" : "disk")`.
                     """)
         }
         let wanted = size ?? original.size

@@ -96,8 +96,8 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            The name cannot be used, because a virtual machine already uses the path \(PoolLimits.bounded(path)). Choose \
-            another name.
+            With this name, the file would be \(PoolLimits.bounded(path)), but a virtual machine already uses that path. Choose another \
+            name.
             """)
     }
 

@@ -372,7 +372,7 @@ extension RaftNode {
 
     mutating func endTransfer(_ transfer: LeadershipTransfer) {
         leading.transfer = nil
-        if transfer.stepsDown { return stepDown(because: "its disk hangs") }
+        if transfer.stepsDown { return stepDown(because: "its local disk has stopped responding") }
         effects.append(.peerNotice(transfer.target, "was asked to become the master, but did not take over."))
     }
 
@@ -391,7 +391,9 @@ extension RaftNode {
             return effects.append(
                 .notice("\(fault) This is the only voting server, so no other server can take over as master. Check the disk."))
         }
-        guard let target = leading.transfer?.target ?? bestSuccessor else { return stepDown(because: "its disk hangs") }
+        guard let target = leading.transfer?.target ?? bestSuccessor else {
+            return stepDown(because: "its local disk has stopped responding")
+        }
         beginTransfer(to: target, stepsDown: true)
     }
 }

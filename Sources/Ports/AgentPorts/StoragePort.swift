@@ -90,7 +90,7 @@ package enum StorageError: Error, Hashable, Sendable {
             An earlier write to the pool database \(path) failed with a disk error, so recent changes may be missing. Check the disk.
               If the disk is faulty: replace it, remove this server from the pool, and join the server again.
               If the disk is healthy: first reboot this server, so that Linux rereads the database from the disk. \
-            Then delete \(mark) and start the agent.
+            Then delete the marker file \(mark) and start the agent.
             """
         case .schemaTooNew(let found, let supported):
             """

@@ -52,8 +52,8 @@ package struct BootPlan: Hashable, Sendable {
     private mutating func useFirmware(_ firmware: String) throws(XenRefusal) {
         guard firmware == "pvgrub32" || firmware == "pvgrub64" else {
             throw XenRefusal(
-                cause: "The machine's type (pv or pvh) does not support the firmware \"\(ForeignText.shown(firmware, longest: 80))\".",
-                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\", or use `kernel` or `bootloader` instead of `firmware`.")
+                cause: "A pv or pvh machine cannot use the firmware \"\(ForeignText.shown(firmware, longest: 80))\".",
+                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\". You can also remove `firmware` and set `kernel` or `bootloader`.")
         }
         guard kernel == nil else {
             throw XenRefusal(cause: "The configuration sets both `kernel` and `firmware`.", cure: "Remove one of them.")

@@ -34,7 +34,7 @@ extension XenRefusal {
     ) throws(XenRefusal) -> Device {
         // A C string ends at its first zero byte.
         guard !element.utf8.contains(0) else {
-            throw XenRefusal(cause: "Its settings contain a zero byte.", cure: "Remove the zero byte.")
+            throw XenRefusal(cause: "The device's settings contain a NUL character.", cure: "Remove that character.")
         }
         do throws(DomainConfigurationError) { return try read(element) } catch {
             throw XenRefusal(cause: error.cause, cure: error.cure)

@@ -69,5 +69,5 @@ package struct FileFailure: Error, Hashable, Sendable {
 
     package init(reason: String) { self.reason = reason }
 
-    init(_ action: String, _ code: Int32) { reason = "The system could not \(action): \(String(cString: strerror(code)))." }
+    init(_ action: String, _ code: Int32) { reason = "The server could not \(action): \(String(cString: strerror(code)))." }
 }

@@ -54,8 +54,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    Domain \(domain) was not started by ovm, so ovm does not control it. Check the domain with `xl list` on \
-                    its server.
+                    The agent controls only domains that ovm has started, and domain \(domain) is not one of them. Run `xl list` on the \
+                    machine's server.
                     """)
         }
         return uuid
@@ -64,7 +64,7 @@ extension XenHypervisor {
     /// Rejects an incomplete domain, which lacks devices or memory. It remains if an agent ended while it built the domain.
     private func requireWhole(_ domain: UInt32, _ what: String) throws(XenFailure) {
         guard try XenStore(library).bytes("/local/domain/\(domain)/\(OwnershipRecord.builtNode)", longest: 1) != nil else {
-            throw XenFailure(what, reason: "The domain is incomplete, because an earlier start was interrupted.")
+            throw XenFailure(what, reason: "An earlier start was interrupted and left a half-built domain behind.")
         }
     }
 

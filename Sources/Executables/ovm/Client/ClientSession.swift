@@ -30,8 +30,8 @@ enum ClientSession {
                     throw ClientError.outcomeUnknown(
                         cause:
                             """
-                            Contact with the Server Pool Master was lost before the command had finished. Some of its changes may already \
-                            have been made.
+                            Contact with the Server Pool Master was lost before the command had finished, so the change may be only partly \
+                            made.
                             """
                     )
                 }

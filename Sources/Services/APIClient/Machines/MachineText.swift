@@ -158,6 +158,14 @@ package enum MachineText {
         return tags.prefix(shownTags).map { "\($0.key)=\($0.value)" } + more
     }
 
+    /// The status and the server as a sentence, for the message after an operation.
+    package static func sentence(of machine: MachineDocument) -> String {
+        let place = machine.server.map { " on \($0)" } ?? ""
+        // "Is Error" would not be English, and "is Unknown" would mislead.
+        guard ["Error", "Unknown"].contains(machine.status) else { return "\(machine.name) is \(machine.status)\(place)." }
+        return "\(machine.name) has the status \(machine.status)\(place). `ovm vm show \(machine.name)` shows the cause."
+    }
+
     /// The status with its remarks: the servers of unmanaged domains, a pending automatic start, and a lock.
     static func status(of machine: MachineDocument) -> String {
         let servers = (machine.seenOn ?? []).map(\.server)

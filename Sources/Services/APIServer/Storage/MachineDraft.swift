@@ -198,8 +198,8 @@ private struct VolumeNames: Sendable {
         throw APIRefusal(
             .conflict,
             cause:
-                "The pool cannot name the new disk, because every name of the form \"\(beginning)-\(word)NUMBER\" that it tried is taken.",
-            cure: "Delete one of these disks if you no longer need it. `ovm disk ls` lists the disks.")
+                "The pool cannot name the new disk, because it found no free name of the form \"\(beginning)-\(word)NUMBER\".",
+            cure: "Delete a disk with such a name if you no longer need it. `ovm disk ls` lists the disks.")
     }
 }
 

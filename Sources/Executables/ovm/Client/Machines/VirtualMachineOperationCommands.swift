@@ -177,7 +177,7 @@ struct MachineOperationRun {
             guard isAwaited else { return try console.confirm(task, "Task \(task.id) is \(word) \(name).") }
             let ended = try await client.finish(task.id)
             let machine = try await client.machine(name, after: ended, isAwaited: false)
-            try console.confirm(machine, "\(machine.name) is \(machine.status)" + (machine.server.map { " on \($0)." } ?? "."))
+            try console.confirm(machine, MachineText.sentence(of: machine))
         }
     }
 }

@@ -47,7 +47,7 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
         let ended = try await client.finish(task.id)
         let machine = try await client.machine(name, after: ended, isAwaited: false)
         try console.show(machine) {
-            let place = "\(machine.name) is \(machine.status)" + (machine.server.map { " on \($0)." } ?? ".")
+            let place = MachineText.sentence(of: machine)
             // The task's own message only repeats the server. It is used if the pool chose a different server than predicted.
             let reasons = ExplanationText.reasons(for: machine.server, in: explanation) ?? ended.cause
             return ([place] + (reasons.map { [$0] } ?? [])).joined(separator: "\n") + "\n"
@@ -90,7 +90,7 @@ struct VirtualMachineResetStatusCommand: AsyncParsableCommand {
                 }
             }
             let machine = try await client.resetMachineStatus(name)
-            try console.confirm(machine, "\(machine.name) is \(machine.status).")
+            try console.confirm(machine, MachineText.sentence(of: machine))
         }
     }
 }

@@ -46,9 +46,9 @@ struct PoolSetCommand: AsyncParsableCommand {
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 
-            Accounts can expire too early if the pool's time (see `ovm pool status`) is ahead of the real time. To correct the pool's \
-            time, synchronize all server clocks, wait 30 seconds, and run the command below. If your own account has already expired, use \
-            an account that has no expiry date.
+            --correct-time is for a pool whose own time (see `ovm pool status`) is ahead of the real time. In such a pool, accounts can \
+            expire too early. To correct the pool's time, synchronize all server clocks, wait 30 seconds, and run the command below. If \
+            your own account has already expired, use an account that has no expiry date.
 
               ovm pool set --correct-time
             """)

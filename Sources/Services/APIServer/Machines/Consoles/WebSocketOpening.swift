@@ -21,7 +21,7 @@ struct WebSocketOpening: Hashable, Sendable {
         if let origin = request.foreignOrigin {
             throw APIRefusal(
                 .forbidden, cause: "Web pages from \(APIRefusal.shown(origin)) are not allowed to open consoles of this pool.",
-                cure: "Open the console in the web UI of this server.")
+                cure: "Open the console in the pool's own web UI.")
         }
         let offered = Self.names(headers["sec-websocket-protocol"])
         guard offered.isEmpty || offered.contains(WebSocketHandshake.subprotocol) else {
