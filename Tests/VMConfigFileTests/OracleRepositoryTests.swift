@@ -164,4 +164,14 @@ struct OracleRepositoryTests {
         // A sentence with the cause, and one with the advice.
         #expect(problem.message.hasSuffix(".") && problem.message.contains(/[.)] [A-Z]/))
     }
+
+    @Test("a file that a machine has as its CD is not reported as unused")
+    func keepsMedium() {
+        let configuration = "name = 'a'; disk = ['file:/OVS/running_pool/20_a/tools.iso,hdc:cdrom,r']"
+        let repository = read(
+            adding: ["running_pool/20_a/vm.cfg": 9, "running_pool/20_a/tools.iso": 5 << 20], ["running_pool/20_a/vm.cfg": configuration])
+
+        #expect(repository.machines.contains { $0.name == "a" })
+        #expect(repository.problems.map(\.message) == [])
+    }
 }

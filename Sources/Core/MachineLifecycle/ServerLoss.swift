@@ -19,7 +19,7 @@ extension VirtualMachine {
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
             cause: """
-                Server \(step.server.name) became unreachable before the \(order.action.noun) had finished, so the result is unknown. \
+                Server \(step.server.name) became unreachable before it had reported the result of the \(order.action.noun). \
                 \(step.server.cureOfInterruption)
                 """)
         return step

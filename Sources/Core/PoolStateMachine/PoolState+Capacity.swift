@@ -24,7 +24,7 @@ extension PoolState {
                 others can start on the server until memory is free.
                 """
         } else if former > .zero {
-            consequence = " The shortage of memory is over, because its virtual machines need only \(reserved.memory)."
+            consequence = " The server's virtual machines need \(reserved.memory), so the memory shortage is over."
         }
         if let time = facts.slowWriteTime {
             let milliseconds = time.wholeNanoseconds / 1_000_000

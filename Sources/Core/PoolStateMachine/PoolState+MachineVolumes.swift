@@ -27,8 +27,7 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    Only disks and ISO files can be created together with a virtual machine. Remove "\(volume.name)" from the request, or \
-                    set its `kind` to `disk`.
+                    Only disks and ISO files can be created together with a virtual machine. Remove "\(volume.name)" from the request.
                     """)
             }
         }

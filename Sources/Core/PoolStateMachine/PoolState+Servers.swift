@@ -67,7 +67,8 @@ extension PoolState {
         server.death = nil
         server.boot = hello.boot
         server.run = hello.run
-        endMigrations(with: server, event: "restarted its agent during the migration", wasBooted: wasBooted, entry)
+        endMigrations(
+            with: server, event: "\(wasBooted ? "rebooted" : "restarted its agent") during the migration", wasBooted: wasBooted, entry)
         let isBoundNow = server.hardware == nil && hello.hardware != nil
         server.hardware = server.hardware ?? hello.hardware
         server.facts = hello.facts

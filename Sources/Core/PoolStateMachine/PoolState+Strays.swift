@@ -132,7 +132,7 @@ extension PoolState {
             That domain has stopped.
             """
         let result =
-            machine.placement.map { "The pool's own domain of the machine is still on server \(directory[$0.server].name)." }
+            machine.placement.map { "The machine is still assigned to server \(directory[$0.server].name)." }
             ?? "The pool can use the machine again."
         note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
     }

@@ -70,8 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) is not a disk yet, so it cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle). To copy it, set the request's field \
-                    `kind` to `\(original.kind == .iso ? "iso" : "disk")`.
+                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle). Choose another source. In the API, you \
+                    can instead set the field `kind` to `\(original.kind == .iso ? "iso" : "disk")`.
                     """)
         }
         let wanted = size ?? original.size

@@ -17,8 +17,8 @@ struct ScratchFolder: Sendable {
         guard let bytes = try OpenFolder.open(folder.path)?.read(Self.name, limit: Self.limit) else {
             throw .other(
                 """
-                The server wrote the machine's first-boot settings to a temporary folder, but cannot read them back. Check that folder's \
-                free space and permissions, then try again.
+                The server wrote the machine's first-boot settings to a temporary file, but cannot read them back. Check the server's \
+                temporary folder (by default /tmp), then try again.
                 """)
         }
         return bytes

@@ -13,8 +13,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
 
             A virtual machine with local disks cannot migrate. You can move it by hand, unless one of its local disks is in a repository. \
-            Stop the machine. Copy each local disk to the same path on the new server. If a file already exists there, do not overwrite \
-            it. Then set --preferred to the new server, and start the machine.
+            Choose a new server on which the paths of these disks are unused. Stop the machine, and copy each local disk to the same path \
+            on the new server. Then set --preferred to the new server, and start the machine.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).

@@ -114,8 +114,8 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With --template, the sizes apply to the copies of the template's disks, one size for each disk. If you give more sizes \
-                than the template has disks, each extra size adds an empty disk. List the sizes before any disk names.
+                With --template, the sizes apply to the copies of the template's disks, starting with the first disk. If you give more \
+                sizes than the template has disks, each extra size adds an empty disk. List the sizes before any disk names.
                 """,
             valueName: "size"),
         completion: .diskNames)
@@ -211,7 +211,7 @@ struct NewMachine {
         }
         guard isStarting else { return try console.confirm(result, "\(name) is created.") }
         let machine = try await started(client)
-        let screen = hasCD ? " `ovm vm vnc \(name)` shows its screen." : ""
+        let screen = hasCD && machine.status == "Running" ? " `ovm vm vnc \(name)` shows its screen." : ""
         try console.confirm(
             MachineCreatedDocument(machine: machine, warnings: made.warnings), MachineText.sentence(of: machine) + screen)
         guard machine.status != "Error" else { throw ExitCode(1) }
