@@ -14,6 +14,8 @@ struct OracleRepositoryReader {
     private var repository = OracleRepository()
     /// The first machine that has a file as its own disk.
     private var ownerByPath: [String: String] = [:]
+    /// The files that machines have as a disk or as a CD.
+    private var usedPaths: Set<String> = []
     private var folderByUUID: [String: String] = [:]
 
     init(
@@ -135,6 +137,7 @@ struct OracleRepositoryReader {
             return nil
         }
         disk.target = "\(location)/\(path)"
+        usedPaths.insert(path)
         let isOwn = OracleFolder.allCases.contains { $0.hasMachines && path.hasPrefix("\($0.rawValue)/") }
         guard isOwn, !disk.isCDROM else { return nil }
         if let owner = ownerByPath[path] {
@@ -163,7 +166,7 @@ struct OracleRepositoryReader {
     }
 
     private mutating func reportUnusedFiles() {
-        for file in files where file.bytes >= Self.smallestDisk && ownerByPath[file.path] == nil && !Self.isHidden(file.path) {
+        for file in files where file.bytes >= Self.smallestDisk && !usedPaths.contains(file.path) && !Self.isHidden(file.path) {
             let parts = file.path.split(separator: "/")
             guard let folder = parts.first, OracleFolder(rawValue: String(folder))?.hasMachines == true else { continue }
             report(
