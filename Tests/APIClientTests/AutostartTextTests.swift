@@ -37,7 +37,7 @@ struct AutostartTextTests {
     }
 
     @Test("the message after an operation is a sentence for every status")
-    func confirms() {
+    func describesStatus() {
         #expect(MachineText.sentence(of: Self.machine("db01")) == "db01 is PoweredOff.")
         #expect(MachineText.sentence(of: Self.machine("db01", "Error")) == "db01 has the status Error. `ovm vm show db01` shows the cause.")
     }
