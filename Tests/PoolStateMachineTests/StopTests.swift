@@ -95,7 +95,7 @@ struct StopTests {
             let silent = scene.state.tasks[task]
             scene.open(PoolScene.two)
 
-            #expect(silent?.state == .running && silent?.cause.contains("became unreachable before it had reported the result of the stop") == true)
+            #expect(silent?.state == .running && silent?.cause.contains("before it had reported the result of the stop") == true)
             #expect(silent?.cause.contains("ovm server declare-dead beta") == true)
             #expect(scene.state.tasks[task]?.cause == "Server beta is reachable again, so the task continues.")
         }

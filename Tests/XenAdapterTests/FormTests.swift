@@ -148,6 +148,6 @@ struct FormTests {
 
         let error = #expect(throws: XenRefusal.self) { try Scene.libxl(plan) }
 
-        #expect(error?.cause.contains("in the key `cpuid`") == true)
+        #expect(error?.cause.contains("in the setting `cpuid`") == true)
     }
 }

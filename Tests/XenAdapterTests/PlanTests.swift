@@ -58,7 +58,7 @@ struct PlanTests {
 
         let error = #expect(throws: XenRefusal.self) { try Scene.libxl(plan) }
 
-        #expect(error?.cause == "The key `cpus` matches none of the server's 4 CPUs.")
+        #expect(error?.cause == "The setting `cpus` in the vm.cfg lists only CPUs that the server does not have (it has 4).")
     }
 
     @Test("a paravirtualized machine needs a kernel, a bootloader or pvgrub")

@@ -46,6 +46,10 @@ struct Sandbox: Sendable {
         switch try child.run(check: check, onOutput: onOutput) {
         case .success(let end): try Self.check(end, of: job.program)
         case .failure(let failure):
+            guard failure.code != ENOENT else {
+                throw VolumeError(
+                    .other, "The sandbox program \(words[0]) is missing on a server. Install it on all servers, then try again.")
+            }
             throw .system("run the sandbox program \(words[0])", failure.code, check: words[0])
         }
     }

@@ -35,8 +35,11 @@ extension LibxlDomainConfiguration {
             let processors = selection.processors(of: topology)
             guard !processors.isEmpty else {
                 throw XenRefusal(
-                    cause: "The key `\(key)` matches none of the server's \(topology.nodes.count) CPUs.",
-                    cure: "Correct `\(key)`, or choose a server with more CPUs.")
+                    cause:
+                        """
+                        The setting `\(key)` in the vm.cfg lists only CPUs that the server does not have (it has \(topology.nodes.count)).
+                        """,
+                    cure: "Correct `\(key)` with `ovm vm edit`, or choose a server with more CPUs.")
             }
             chosen.append(processors)
         }

@@ -160,7 +160,7 @@ struct VirtualMachineCloneCommand: AsyncParsableCommand {
             name and the IP address in the guest, or the two machines will conflict on the network.
 
             If the guest has cloud-init, you can set up the clone with --ip, --dns or --ssh-key. Each of these options also sets the host \
-            name to the clone's name. The IP address then comes from --ip, or from DHCP if you omit --ip.
+            name to the clone's name. If you use --dns or --ssh-key without --ip, the clone gets its IP address by DHCP.
 
               ovm vm clone web01 web03
               ovm vm clone web01 web03 --ip 10.0.0.8/24 --gateway 10.0.0.1 --start
