@@ -37,6 +37,7 @@ struct StorageTextTests {
         #expect(VolumeText.sentence(of: disk).contains("(40 GiB in"))
         disk.sizeMiB += 1
         #expect(VolumeText.sentence(of: disk).contains("(40961 MiB in"))
+        #expect(VolumeText.properties(of: disk).text(in: TextStyle()).contains("40961 MiB"))
     }
 
     @Test("ISO files have a column for their approval, and a mixed list has one for the kind")

@@ -44,7 +44,7 @@ package enum MachineText {
         list.add(
             "unmanaged domain", (machine.seenOn ?? []).map { "Domain \($0.domain) on \($0.server) was started outside the pool's control." }
         )
-        list.add("memory image", machine.image.map(words))
+        list.add("memory image", machine.image.map { "on \(words($0))" })
         list.add("suspends to", machine.suspendsTo.map(words))
         list.add("moves to", machine.migration.map(words))
         list.add("leftovers on", machine.leftoversOn ?? [])
@@ -121,8 +121,8 @@ package enum MachineText {
     }
 
     private static func words(_ image: ImageDocument) -> String {
-        image.sharedRoot.map { "on the shared storage \($0), written by \(image.server)" }
-            ?? "on the local disk of \(image.server), so only \(image.server) can resume the virtual machine"
+        image.sharedRoot.map { "the shared storage \($0)" }
+            ?? "the local disk of \(image.server), so only \(image.server) can resume the virtual machine"
     }
 
     private static func words(_ migration: MigrationDocument) -> String {

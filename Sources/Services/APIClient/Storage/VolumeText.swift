@@ -32,7 +32,7 @@ package enum VolumeText {
         list.add("kind", volume.kind)
         list.add("status", status: volume.status)
         list.add("cause", volume.cause)
-        list.add("size", size(of: volume))
+        list.add("size", exactSize(of: volume))
         list.add("repository", volume.repository)
         list.add("path", volume.path)
         let users = users(of: volume)
@@ -51,15 +51,18 @@ package enum VolumeText {
     package static func sentence(of disk: VolumeDocument) -> String {
         let task = disk.task.map { " Task \($0) is in progress." } ?? ""
         let name = "\(disk.kind == "iso" ? "ISO file" : "Disk") \"\(disk.name)\""
-        // A rounded size could hide the change that the operator has just made.
-        let exactSize = disk.sizeMiB.isMultiple(of: 1_024) ? "\(disk.sizeMiB / 1_024) GiB" : "\(disk.sizeMiB) MiB"
-        let size = disk.sizeMiB == 0 ? "size unknown," : exactSize
-        return TextTable.printable("\(name) is \(disk.status) (\(size) in repository \"\(disk.repository)\").\(task)")
+        return TextTable.printable("\(name) is \(disk.status) (\(exactSize(of: disk)) in repository \"\(disk.repository)\").\(task)")
     }
 
     /// The command that deletes a volume.
     package static func deletion(of volume: VolumeDocument) -> String {
         "ovm \(volume.kind == "iso" ? "iso" : "disk") rm \(volume.name)"
+    }
+
+    /// The size without rounding, which could hide a change that the operator has just made.
+    private static func exactSize(of volume: VolumeDocument) -> String {
+        guard volume.sizeMiB > 0 else { return size(of: volume) }
+        return volume.sizeMiB.isMultiple(of: 1_024) ? "\(volume.sizeMiB / 1_024) GiB" : "\(volume.sizeMiB) MiB"
     }
 
     private static func size(of volume: VolumeDocument) -> String {
