@@ -33,7 +33,7 @@ struct FailingSyncTests {
         // The agent also stays down after the disk has recovered, because the page cache may still hold data that was never written.
         for outcome in [again, better] {
             #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
-            #expect(outcome.errors.contains("delete \(directory)/pool.sqlite.refused"), "\(outcome.errors)")
+            #expect(outcome.errors.contains("delete the marker file \(directory)/pool.sqlite.refused"), "\(outcome.errors)")
         }
         // The agent exits normally and is not killed by a signal. The unit restarts it only after a signal.
         #expect(agent.process.terminationReason == .exit)

@@ -44,7 +44,7 @@ package enum ClientError: Error, Hashable, Sendable {
         case .taskOutOfReach(let task):
             """
             Task \(task) was started, but its result is unknown, because contact with the Server Pool Master was lost. Wait a moment, then \
-            run `ovm task show \(task)`. Repeat the command only if the task failed or was cancelled.
+            run `ovm task show \(task)`. Repeat the command only if the task has ended without success.
             """
         case .problem(let problem):
             problem.commandLineDetail
