@@ -58,9 +58,9 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .unknownServer(let identity):
             """
-            The remote computer claims to be the server with ID \(identity.serverID?.description ?? identity.uri), but this server does \
-            not know its TLS key. Look for the ID in `ovm server ls -o wide`. If the ID is missing, the remote computer must join the pool \
-            again. If the ID is listed, either the key is wrong or this server's member list is out of date.
+            The remote computer claims to be the server with ID \(identity.serverID?.description ?? identity.uri), but its TLS key is \
+            unknown here. Look for the ID in `ovm server ls -o wide`. If the ID is missing, the remote computer must join the pool again. \
+            If the ID is listed and that server has just joined, wait a moment. Its key may not have arrived here yet.
             """
         case .authorityNotPresented:
             """

@@ -75,7 +75,7 @@ struct HostImages: Sendable {
         for count in 1...max(1, parts.count) {
             let folder = "/" + parts.prefix(count).joined(separator: "/")
             guard mkdir(folder, 0o700) == 0 || errno == EEXIST || access(folder, F_OK) == 0 else {
-                throw .system(operation: "make", path: folder, code: errno)
+                throw .system(operation: "create", path: folder, code: errno)
             }
         }
     }

@@ -46,7 +46,7 @@ package struct SimulatedHostFolder: Hashable, Sendable {
         let draft = socket + ".new"
         guard unlink(draft) == 0 || errno == ENOENT else { throw .system(operation: "remove", path: draft, code: errno) }
         let descriptor = OwnedDescriptor(Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0))
-        guard descriptor.number >= 0 else { throw .system(operation: "make", path: draft, code: errno) }
+        guard descriptor.number >= 0 else { throw .system(operation: "create", path: draft, code: errno) }
         // On Linux, the file gets the mode of the descriptor. So other users can never connect, not even for a moment.
         guard fchmod(descriptor.number, 0o600) == 0 else { throw .system(operation: "set the permissions of", path: draft, code: errno) }
         try bind(descriptor.number, to: draft)

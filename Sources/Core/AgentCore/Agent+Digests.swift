@@ -96,8 +96,8 @@ extension Agent {
                 .notice(
                     .error,
                     """
-                    Server \(name) and this server have different pool data at log entry \(index). If \(name) has the wrong data, its \
-                    agent will exit, and its log will tell you how to repair the server. Check with `journalctl -u ovm-agent` on \(name).
+                    Server \(name) and this server have different pool data at log entry \(index). An agent that has the wrong data will \
+                    exit and log the steps for the repair. Check `journalctl -u ovm-agent` on both servers.
                     """))
         }
     }

@@ -47,8 +47,8 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                If the pool has other servers, run `ovm server remove NAME` on one of them to remove this server. Then rename this \
-                server's data directory, and run `ovm pool join` here.
+                On a healthy server, remove the damaged server with `ovm server remove`. On the damaged server, rename the data directory, \
+                then run `ovm pool join`. If the pool has no healthy server, see "Restore a pool" in Deploy/README.md.
                 """
         )
     }

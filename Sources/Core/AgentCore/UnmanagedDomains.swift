@@ -69,12 +69,12 @@ extension Agent {
             let server = serverName(identity.server)
             let copy = "domain \(stray.domain) (\(name)) on server \(server)"
             let twice = """
-                \(subject) may be running twice, which can corrupt its disks. It was also started outside the pool's control, as \(copy).
+                \(subject) may be running twice, which can corrupt its disks. A copy was started outside the pool's control, as \(copy).
                 """
             let outside = """
                 \(subject) runs outside the pool's control, as \(copy). The pool will not start the machine while that domain exists.
                 """
-            let advice = "Run `xl shutdown \(stray.domain)` on \(server)."
+            let advice = "To stop that domain, run `xl shutdown \(stray.domain)` on \(server)."
             effects.append(.notice(isPlaced ? .error : .warning, "\(isPlaced ? twice : outside) \(advice)"))
         }
         for domain in domains where domain.ownership?.pool == identity.pool && domain.state != .dying {

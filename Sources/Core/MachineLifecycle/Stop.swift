@@ -66,8 +66,8 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
             """
-            The file with its saved memory is probably still on \(image.storage(servers)), because server \(servers[image.server].name) \
-            \(event).
+            Server \(servers[image.server].name) \(event) while it was deleting the machine's saved memory. The file may still be on \
+            \(image.storage(servers)).
             """
         )
         return step

@@ -166,8 +166,8 @@ extension PlacementRefusal {
         case .seenOutside(let copy):
             return
                 """
-                Stop the domain that runs outside the pool's control: run `xl shutdown \(copy.domain)` on server \(copy.name). Then try \
-                again.
+                To stop the copy of \(machine) that runs outside the pool's control, run `xl shutdown \(copy.domain)` on server \
+                \(copy.name). Then try again.
                 """
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):

@@ -96,7 +96,8 @@ extension PlacementRefusal {
             status == .poweredOff || status == .error ? ", or \(change): `ovm vm edit \(machine)`." : "."
         }
         switch self {
-        case .inMaintenance: return "A manager can take \(server) out of maintenance: `ovm server maintenance off \(server)`."
+        case .inMaintenance:
+            return "An account with the role `manager` can take \(server) out of maintenance: `ovm server maintenance off \(server)`."
         case .imageNotReached(let image):
             let advice = image.root.map { "Mount \($0) on a running server" } ?? "Bring server \(image.name) back into service"
             return "\(advice). \(discard)"
@@ -122,8 +123,8 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                This difference matters only while the machine runs. If you stop the machine, the pool may choose \(server) for the next \
-                start.
+                This difference prevents a migration, but not a normal start. If you stop the machine, the pool may choose \(server) for \
+                the next start.
                 """
         case .storageNotShared:
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."

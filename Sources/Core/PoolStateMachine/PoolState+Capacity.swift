@@ -24,7 +24,7 @@ extension PoolState {
                 others can start on the server until memory is free.
                 """
         } else if former > .zero {
-            consequence = " The server's virtual machines need \(reserved.memory), so the memory shortage is over."
+            consequence = " The server has enough memory again, because its virtual machines need only \(reserved.memory)."
         }
         if let time = facts.slowWriteTime {
             let milliseconds = time.wholeNanoseconds / 1_000_000

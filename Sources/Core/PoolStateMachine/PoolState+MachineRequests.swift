@@ -240,8 +240,9 @@ extension PoolState {
         throw Refused(
             .forceNeeded,
             """
-            Virtual machine \(machine.name) may crash if its memory shrinks by more than half, from \(present) to \(memory). If you \
-            accept this risk, add `--force`: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
+            Virtual machine \(machine.name) was not changed, because it could crash. Going from \(present) to \(memory) would take away \
+            more than half of its memory. If you accept this risk, add `--force`: `ovm vm set \(machine.name) --memory \(memory.count)M \
+            --force`.
             """)
     }
 }

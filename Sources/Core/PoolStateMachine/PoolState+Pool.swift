@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The list of folders that all users may use would exceed its limit of \(PoolLimits.releasedPaths). Add fewer folders, or \
-                remove one from the list: `ovm pool set --unrelease PATH`.
+                You can open at most \(PoolLimits.releasedPaths) folders to all users. Add fewer folders, or withdraw one that is open \
+                now: `ovm pool set --unrelease PATH`.
                 """)
         }
     }

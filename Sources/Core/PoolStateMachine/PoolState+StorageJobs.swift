@@ -109,7 +109,7 @@ extension PoolState {
         if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
             return """
                 The task needs a server with the role `utility`, but all such servers are in maintenance. \
-                A manager can end the maintenance: `ovm server maintenance off \(first)`.
+                An account with the role `manager` can end the maintenance: `ovm server maintenance off \(first)`.
                 """
         }
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()

@@ -158,8 +158,8 @@ extension StorageFindings {
         guard names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
             return
                 """
-                The OVA file contains a machine or a disk image whose name is longer than \(PoolLimits.factBytes) bytes. Unpack the file, \
-                and upload its disk images under shorter names.
+                The OVA file contains a name that is longer than \(PoolLimits.factBytes) bytes. Unpack the file, and upload its disk \
+                images one by one, with short names.
                 """
         }
         guard members.count <= PoolLimits.packageMembers else {

@@ -128,12 +128,12 @@ extension PoolState {
         guard let machine = machines[stray.machine], let server = servers[id] else { return }
         machines.touch(stray.machine, at: appliedIndex)
         let end = """
-            Virtual machine \(machine.name) was running outside the pool's control, as domain \(stray.domain) on server \(server.name). \
-            That domain has stopped.
+            A copy of virtual machine \(machine.name) was running outside the pool's control, as domain \(stray.domain) on server \
+            \(server.name). That copy has stopped.
             """
-        let result =
-            machine.placement.map { "The machine is still assigned to server \(directory[$0.server].name)." }
-            ?? "The pool can use the machine again."
-        note(entry, .machine, machine.name.text, .machineGoneOutside, strayServers[stray.machine] == nil ? "\(end) \(result)" : end)
+        let isStartable = strayServers[stray.machine] == nil && machine.placement == nil
+        note(
+            entry, .machine, machine.name.text, .machineGoneOutside,
+            isStartable ? "\(end) It no longer prevents a start of \(machine.name)." : end)
     }
 }

@@ -155,8 +155,8 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved for all accounts, because \(reason). \
-                Instead, create a template from \(source), and approve the template.
+                \(volume.subject) cannot be shared with all accounts, because \(reason). To let everybody make a copy, create a template \
+                from \(source), and approve the template.
                 """)
         }
         if isApproved { try requireReady(volume) }

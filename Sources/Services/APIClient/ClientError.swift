@@ -39,12 +39,12 @@ package enum ClientError: Error, Hashable, Sendable {
         case .unreachable(let cause, let cure):
             ([Self.noMaster] + cause.split(separator: "\n").map(String.init) + [cure].compactMap(\.self)).joined(separator: " ")
         case .outcomeUnknown(let cause):
-            "The outcome of the request is unknown. \(cause) Wait a moment, then check whether the change was made. "
-                + "If not, repeat the command."
+            "The outcome of the request is unknown. \(cause) Wait a moment, then check the result. "
+                + "If the change is missing or incomplete, repeat the command."
         case .taskOutOfReach(let task):
             """
             Task \(task) was started, but its result is unknown, because contact with the Server Pool Master was lost. Wait a moment, then \
-            run `ovm task show \(task)`. Repeat the command only if the task has ended without success.
+            run `ovm task show \(task)`. If the task failed or was cancelled, repeat your original command.
             """
         case .problem(let problem):
             problem.commandLineDetail

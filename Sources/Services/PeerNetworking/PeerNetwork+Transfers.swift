@@ -96,7 +96,7 @@ extension PeerNetwork: TransferPort {
             try await withTaskCancellationHandler {
                 try await opened.futureResult.get()
             } onCancel: {
-                stream.close(TransferFailure("The migration was cancelled."))
+                stream.close(TransferFailure("The pool had cancelled the migration."))
             }
         } catch let failure as TransferFailure {
             throw failure
@@ -150,7 +150,7 @@ extension PeerNetwork: TransferPort {
             return try await withTaskCancellationHandler {
                 try await met.futureResult.get()
             } onCancel: {
-                met.fail(TransferFailure("The migration was cancelled."))
+                met.fail(TransferFailure("The pool had cancelled the migration."))
             }
         } catch {
             throw error as? TransferFailure ?? TransferFailure(Self.explain("The transfer failed", error))
@@ -217,7 +217,7 @@ extension PeerNetwork: TransferPort {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
                 network.refuse(
-                    id, stream, "The target server's agent was not ready to receive the machine within \(patience.components.seconds) s.")
+                    id, stream, "After \(patience.components.seconds) s, the agent was still not ready to receive the machine.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

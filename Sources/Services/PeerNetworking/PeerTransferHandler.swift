@@ -218,7 +218,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         isClosing = true
         guard let context else { return }
-        sayEnd(failure ?? TransferFailure("Its agent closed the connection and gave no reason."))
+        sayEnd(failure ?? TransferFailure("Its agent gave no reason."))
         timer?.cancel()
         let channel = context.channel
         // The other end must not keep the connection open by not reading.

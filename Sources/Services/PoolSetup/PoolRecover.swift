@@ -67,8 +67,8 @@ package struct PoolRecover: Sendable {
             throw .invalid(
                 cause: "Server \(server.name) still answers at \(address). A recovery now could leave the pool with two masters.",
                 cure: """
-                    You need a recovery only if the pool no longer accepts changes. In that case, stop the agent on \(server.name) \
-                    (`systemctl disable --now ovm-agent`), then repeat this command.
+                    If the pool still accepts changes, you do not need a recovery. If the pool refuses all changes, stop the agent on \
+                    \(server.name) (`systemctl disable --now ovm-agent`), then repeat this command.
                     """)
         }
     }

@@ -132,7 +132,7 @@ extension PoolSimulation {
         }
         checkMajorityHoldsEverything()
         if let sentence = checks.incompleteVolume(in: storage) { violated(sentence) }
-        if let sentence = checks.reference.inconsistency { violated("The pool's state contradicts itself: \(sentence)") }
+        if let sentence = checks.reference.inconsistency { violated("The pool state is inconsistent, which is a bug in ovm. \(sentence)") }
     }
 
     /// Checks log matching: if two logs agree at an index, they agree at all earlier indexes (Raft figure 3).

@@ -86,8 +86,8 @@ struct ImageDescription: Decodable {
         let isWhole = description.backingFile == nil && description.details?.data?.dataFile == nil
         guard description.format == format.rawValue, isWhole else {
             throw image.refusal(
-                "needs other files",
-                "Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer that has all files of the disk, then upload new.qcow2.")
+                "refers to other files, such as a backing file",
+                "Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer that has all these files, then upload new.qcow2.")
         }
         try ImageHeader.check(size: description.virtualSize, of: image)
         return description.virtualSize

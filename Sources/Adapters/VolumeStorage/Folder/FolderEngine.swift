@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. Look for \(root.path) in `ovm storage ls`. If the folder is not \
-                listed, delete the file and try again. If it is listed, get the repository's UUID with `ovm storage show NAME`. Then \
-                replace the file's content with {"identity": "UUID"}.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` does not list \(root.path), delete the \
+                damaged file and try again. If \(root.path) is listed, overwrite the damaged file with {"identity": "UUID"}. `ovm storage \
+                show NAME` shows the repository's UUID.
                 """)
         }
         return identity

@@ -55,7 +55,7 @@ extension XenHypervisor {
     ) throws(XenFailure) {
         try requireOwnership(of: domain, what, context)
         guard try !isSuspended(domain, what, context) else {
-            throw XenFailure(what, reason: "The reason is an earlier migration or suspend that left the guest frozen.")
+            throw XenFailure(what, reason: "The guest is still frozen from an earlier migration or suspend.")
         }
         // Write this mark before the guest is suspended. If the agent ended in between, the guest would show as paused and nobody would
         // resume it. The mark stays after a failure: the guest may still suspend itself after libxl has stopped waiting.

@@ -128,8 +128,8 @@ extension XenHypervisor {
         throw XenFailure(
             what,
             reason: """
-                The drive was empty at boot, so inserting a CD now would crash the virtual machine (a bug in QEMU). Stop the virtual \
-                machine, then insert the CD.
+                The drive was empty when the virtual machine started. Because of a bug in QEMU, inserting a CD now would crash the \
+                machine. Stop the machine, then insert the CD.
                 """)
     }
 

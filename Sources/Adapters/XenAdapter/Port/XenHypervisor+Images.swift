@@ -95,12 +95,12 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "is missing. Restore the image" : "cannot be opened: \(String(cString: strerror(errno))). Fix this"
+                ? "is missing. Restore the image" : "cannot be opened: \(String(cString: strerror(errno))). Fix the cause"
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause), then resume the machine again. If you cannot, run `ovm vm stop \
-                    \(image.machineName) --force` and start the machine. The guest then loses its unsaved data.
+                    The memory image \(file.path) \(cause), then resume the machine again. To give up the saved memory instead, run `ovm \
+                    vm stop \(image.machineName) --force` and start the machine. The guest then loses its unsaved data.
                     """)
         }
         defer { close(descriptor) }

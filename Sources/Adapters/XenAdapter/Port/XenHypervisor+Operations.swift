@@ -174,7 +174,7 @@ extension XenHypervisor {
                     what,
                     reason: """
                         The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. \
-                        If this happens again, free some memory on the server.
+                        To free memory, stop another virtual machine on that server.
                         """)
             }
             usleep(200_000)

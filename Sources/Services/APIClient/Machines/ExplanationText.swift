@@ -3,7 +3,8 @@ package import APIDocuments
 /// Placement decisions as text for people.
 package enum ExplanationText {
     package static func text(of explanation: ExplanationDocument) -> TextTable {
-        var table = table(of: explanation.servers, chosen: explanation.chosen)
+        var table = table(
+            of: explanation.servers, chosen: explanation.chosen, mark: explanation.obstacle == nil ? "chosen" : "best for a later start")
         if let obstacle = explanation.obstacle {
             table.note =
                 "\(obstacle) The table compares the servers for a later start of \(explanation.machine)."
@@ -60,7 +61,8 @@ package enum ExplanationText {
         return (check.isLive ? [] : [pause]) + broken.map { "Warning for the migration of \(check.machine): \($0.message)" }
     }
 
-    private static func table(of servers: [ServerExplanationDocument], chosen: String?) -> TextTable {
+    /// - Parameter mark: the reason in the row of the chosen server.
+    private static func table(of servers: [ServerExplanationDocument], chosen: String?, mark: String = "chosen") -> TextTable {
         var table = TextTable([
             .init("SERVER"), .init("SCORE", .right), .init("MEMORY", .right), .init("VCPUS", .right), .init("NETWORK", .right),
             .init("DISK", .right), .init("REASON"),
@@ -71,7 +73,7 @@ package enum ExplanationText {
             let isChosen = server.server == chosen
             let score = server.score.map(QuantityText.percent(millionths:)) ?? "-"
             let reasons = (server.brokenRules ?? []).map(\.message).joined(separator: " ")
-            let verdict = !isChosen ? reasons : reasons.isEmpty ? "chosen" : "chosen; \(reasons)"
+            let verdict = !isChosen ? reasons : reasons.isEmpty ? mark : "\(mark); \(reasons)"
             table.add([server.server, score] + cells + [server.refusal?.message ?? verdict])
         }
         return table
@@ -89,7 +91,7 @@ package enum ExplanationText {
             "network \(QuantityText.percent(millionths: shares.network))", "disk \(QuantityText.percent(millionths: shares.disk))",
         ]
         var text =
-            "  \(server): free afterwards: \(parts.joined(separator: ", ")); score \(QuantityText.percent(millionths: chosen.score ?? 0))"
+            "  \(server): score \(QuantityText.percent(millionths: chosen.score ?? 0)) (still free: \(parts.joined(separator: ", ")))"
         for rule in chosen.brokenRules ?? [] { text += "\n  \(rule.message)" }
         for other in explanation.servers where other.server != server {
             // A refusal begins with the server's name.

@@ -3,6 +3,11 @@ import VMConfigFile
 
 /// The disks and interfaces of a virtual machine, with the names that the device commands accept.
 package struct MachineDevices: Hashable, Sendable {
+    /// The two lists of devices. CD drives are disks.
+    package enum Kind: String, Sendable {
+        case disks, interfaces
+    }
+
     /// A disk as an element of the vm.cfg.
     struct Element: Hashable, Sendable {
         let device: String
@@ -65,6 +70,17 @@ package struct MachineDevices: Hashable, Sendable {
             let bridge = needs.indices.contains(index) ? needs[index].bridge : interface.bridge ?? "the default bridge"
             return "\(interface.mac?.description ?? "none") on \(bridge)\(rate)"
         }
+    }
+
+    /// The confirmation of a device change, and then one line for each device of this kind.
+    ///
+    /// - Parameter done: the confirmation, up to the name of the virtual machine.
+    package static func confirmation(_ done: String, of machine: MachineDocument, showing kind: Kind) -> String {
+        let sentence = TextTable.printable("\(done) \(machine.name).")
+        guard let devices = MachineDevices(of: machine) else { return sentence }
+        let lines = kind == .disks ? devices.disks : devices.interfaces
+        guard !lines.isEmpty else { return "\(sentence) The machine now has no \(kind.rawValue)." }
+        return "\(sentence) The machine now has these \(kind.rawValue):" + lines.map { "\n  " + TextTable.printable($0) }.joined()
     }
 
     private static func words(ofUUID text: String) -> (high: UInt64, low: UInt64)? {

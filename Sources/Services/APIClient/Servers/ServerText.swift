@@ -92,12 +92,12 @@ package enum ServerText {
             table.add([machine.name, machine.status, answer])
         }
         let count = server.machineCount == 1 ? "1 virtual machine" : "\(server.machineCount) virtual machines"
-        var outlook = "Other servers can take \(server.machineCount == 1 ? "it" : "them")."
+        var outlook = "Other servers have room for \(server.machineCount == 1 ? "it" : "them")."
         var advice = "To move a running machine, run `ovm vm migrate NAME`."
         if let first = stuck.first?.name {
             outlook =
                 stuck.count == 1
-                ? "No other server can take \(first)." : "Of these, \(stuck.count) fit on no other server, including \(first)."
+                ? "No other server can take \(first)." : "No other server can take \(first) and \(stuck.count - 1) more."
         }
         // The check gives advice only about a running machine.
         if let running = stuck.first(where: { $0.status == "Running" }) {

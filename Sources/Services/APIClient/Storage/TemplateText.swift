@@ -43,7 +43,9 @@ package enum TemplateText {
     /// The message after a template was created.
     package static func sentence(of template: TemplateDocument) -> String {
         let task = template.task.map { " Task \($0) is creating its disks." } ?? ""
-        let approval = template.approved ? "" : " A manager can let all accounts use it: `ovm template approve \(template.name)`."
+        let approval =
+            template.approved
+            ? "" : " An account with the role `manager` can share it with everybody: `ovm template approve \(template.name)`."
         return TextTable.printable("Template \"\(template.name)\" is \(template.status).\(task)\(approval)")
     }
 }

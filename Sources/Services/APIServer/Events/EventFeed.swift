@@ -81,7 +81,7 @@ struct EventFeed: Sendable {
         guard !list.events.isEmpty else { return }
         var text =
             list.tagsMissingThrough.map {
-                ": this stream omits the tag changes up to and including event \($0), because they are no longer stored\n\n"
+                ": old tag changes are no longer stored, so this stream has tag changes only after event \($0)\n\n"
             } ?? ""
         for (position, event) in list.events.enumerated() {
             // Only the last event of an index has the index as its ID. A client that resumes from it has received all events of the index.

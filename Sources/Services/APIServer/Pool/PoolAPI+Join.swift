@@ -70,7 +70,8 @@ extension PoolAPI {
                     The address \(APIRefusal.shown(name)) is not a valid DNS name (letters, digits, hyphens \
                     and dots).
                     """,
-                cure: "Repeat `ovm pool join` with `--query HOST:PORT`, the address at which clients reach the new server.")
+                cure: "Repeat `ovm pool join` with `--query HOST:PORT`. This option sets the address at which clients reach the new server."
+            )
         }
         return APIRefusal(
             .badRequest, cause: "The join failed. The server that handled the request reported: \"\(error.message)\"",

@@ -76,7 +76,7 @@ extension PoolAPI {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
             throw APIRefusal(
-                .badRequest, cause: "The request has more than two roles.", cure: "Choose `vm`, `utility` or both.")
+                .badRequest, cause: "The request lists more than two server roles.", cure: "List `vm`, `utility` or both, each only once.")
         }
         for word in words {
             guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm` or `utility`") }

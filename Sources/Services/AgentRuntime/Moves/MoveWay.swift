@@ -5,7 +5,7 @@ actor MoveWay {
     private var stream: (any TransferStream)?
     private(set) var isCancelled = false
 
-    static let cancelled = TransferFailure("The migration was cancelled.")
+    static let cancelled = TransferFailure("The pool had cancelled the migration.")
 
     /// Stores the stream. If the migration was already cancelled, closes the stream at once.
     func take(_ stream: any TransferStream) throws(TransferFailure) {

@@ -12,9 +12,9 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 
             To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
 
-            A virtual machine with local disks cannot migrate. You can move it by hand, unless one of its local disks is in a repository. \
-            Choose a new server on which the paths of these disks are unused. Stop the machine, and copy each local disk to the same path \
-            on the new server. Then set --preferred to the new server, and start the machine.
+            A virtual machine with local disks cannot migrate. If none of its local disks is in a repository, you can move the machine by \
+            hand. Stop the machine, and copy each local disk to the same path on the new server. Make sure that you do not overwrite a \
+            disk there. Then set --preferred to the new server, and start the machine.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
@@ -75,7 +75,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             isSized || preferred != nil || addRule != nil || removeRule != nil || !start.isEmpty || !configured.isEmpty
         if owner != nil || group != nil {
             guard !hasChanges else {
-                throw ValidationError("A command that sets --owner or --group cannot make other changes. Make those in a second command.")
+                throw ValidationError("--owner and --group cannot be combined with other changes. Use two separate commands.")
             }
             return
         }

@@ -202,19 +202,34 @@ struct NewMachine {
     func show(_ client: PoolClient, _ console: Console) async throws {
         let name = made.machine.name
         guard isAwaited else {
-            return try console.confirm(made, "\(name) is created." + (made.task.map { " Task \($0) is creating its disks." } ?? ""))
+            return try console.confirm(made, "\(name) was created." + (made.task.map { " Task \($0) is creating its disks." } ?? ""))
         }
         var result = made
         if let task = made.task {
             _ = try await client.finish(task)
             result = MachineCreatedDocument(machine: try await client.machine(name), warnings: made.warnings)
         }
-        guard isStarting else { return try console.confirm(result, "\(name) is created.") }
+        guard isStarting else {
+            try console.confirm(result, "\(name) was created.")
+            if console.answers.isForPeople { await warnIfNoServerFits(client) }
+            return
+        }
         let machine = try await started(client)
         let screen = hasCD && machine.status == "Running" ? " `ovm vm vnc \(name)` shows its screen." : ""
         try console.confirm(
             MachineCreatedDocument(machine: machine, warnings: made.warnings), MachineText.sentence(of: machine) + screen)
         guard machine.status != "Error" else { throw ExitCode(1) }
+    }
+
+    /// Without this warning, the operator finds out only at the first start that the machine fits nowhere.
+    private func warnIfNoServerFits(_ client: PoolClient) async {
+        let name = made.machine.name
+        do throws(ClientError) {
+            guard try await client.explain(name).chosen == nil else { return }
+            Console.note(TextTable.printable("Warning: no server can start \(name) now. `ovm vm explain \(name)` shows why.") + "\n")
+        } catch {
+            // The machine exists. A failed check must not make the command look failed.
+        }
     }
 
     /// Waits until the pool has started the virtual machine by itself. Each reason for a delay is printed once.

@@ -43,7 +43,8 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, disk) = (name, disk)
-            try await DeviceChangeRun(options, reason, wait).runNoted { client throws(ClientError) in
+            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was attached to", showing: .disks) {
+                client throws(ClientError) in
                 try await client.attach(disk, to: name)
             }
         }
@@ -76,7 +77,8 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, disk, force) = (name, disk, force)
-            try await DeviceChangeRun(options, reason, wait).runNoted { client throws(ClientError) in
+            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was detached from", showing: .disks) {
+                client throws(ClientError) in
                 try await client.detach(disk, from: name, force: force)
             }
         }
@@ -123,7 +125,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, image, drive) = (name, image, drive)
-            try await DeviceChangeRun(options, reason, wait).run { client in
+            try await DeviceChangeRun(options, reason, wait).run("The CD was inserted into", showing: .disks) { client in
                 try await client.insert(image, into: try await drive.find(in: name, client), of: name)
             }
         }
@@ -145,7 +147,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, drive) = (name, drive)
-            try await DeviceChangeRun(options, reason, wait).run { client in
+            try await DeviceChangeRun(options, reason, wait).run("The CD was ejected from", showing: .disks) { client in
                 try await client.ejectMedium(from: try await drive.find(in: name, client), of: name)
             }
         }
@@ -207,7 +209,8 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, interface) = (name, interface)
-            try await DeviceChangeRun(options, reason, wait).run { client throws(ClientError) in
+            try await DeviceChangeRun(options, reason, wait).run("The interface was attached to", showing: .interfaces) {
+                client throws(ClientError) in
                 try await client.attachInterface(interface, to: name)
             }
         }
@@ -235,7 +238,8 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, interface, force) = (name, interface, force)
-            try await DeviceChangeRun(options, reason, wait).run { client throws(ClientError) in
+            try await DeviceChangeRun(options, reason, wait).run("The interface was detached from", showing: .interfaces) {
+                client throws(ClientError) in
                 try await client.detachInterface(interface, from: name, force: force)
             }
         }
@@ -254,23 +258,31 @@ private struct DeviceChangeRun {
         isAwaited = !wait.noWait
     }
 
-    /// Makes the change, waits for its task if there is one, and prints the virtual machine.
-    func run(_ change: @escaping @Sendable (PoolClient) async throws -> PoolClient.ChangedMachine) async throws {
-        try await runNoted { client in DiskChange(changed: try await change(client), note: nil) }
+    /// Makes the change, waits for its task if there is one, and prints the devices of this kind.
+    ///
+    /// - Parameter done: the confirmation, up to the name of the virtual machine.
+    func run(
+        _ done: String, showing kind: MachineDevices.Kind,
+        _ change: @escaping @Sendable (PoolClient) async throws -> PoolClient.ChangedMachine
+    ) async throws {
+        try await runNoted(done, showing: kind) { client in DiskChange(changed: try await change(client), note: nil) }
     }
 
     /// Does the same, and then prints the note of the change.
-    func runNoted(_ change: @escaping @Sendable (PoolClient) async throws -> DiskChange) async throws {
+    func runNoted(
+        _ done: String, showing kind: MachineDevices.Kind, _ change: @escaping @Sendable (PoolClient) async throws -> DiskChange
+    ) async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let noted = try await change(client)
-            let changed = noted.changed
-            var machine = changed.machine
-            if let task = changed.task, isAwaited {
-                let ended = try await client.finish(task)
-                machine = try await client.machine(machine.name, after: ended, isAwaited: false)
+            var machine = noted.changed.machine
+            if let task = noted.changed.task, !isAwaited {
+                try console.confirm(machine, TextTable.printable("Task \(task) is changing the devices of \(machine.name)."))
+            } else {
+                if let task = noted.changed.task {
+                    machine = try await client.machine(machine.name, after: try await client.finish(task), isAwaited: false)
+                }
+                try console.confirm(machine, MachineDevices.confirmation(done, of: machine, showing: kind))
             }
-            let tags = console.answers.isForPeople ? try await client.tags(of: machine.name).tags : nil
-            try console.show(machine) { MachineText.properties(of: machine, tags: tags) }
             if let note = noted.note { Console.note(TextTable.printable(note) + "\n") }
         }
     }

@@ -38,11 +38,12 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
-            By default, only administrators can attach disks from outside the pool's repositories. The option --release opens a folder to \
-            other accounts. For example, `--release /OVS/users` lets accounts with the role `user` or `manager` attach the files in that \
-            folder. These accounts can then read and overwrite every file in the folder, so store nothing private there.
+            By default, only administrators can attach disks from outside the pool's repositories. To let other accounts use the files in \
+            a folder as disks, add the folder with --release. For example, `--release /OVS/users` lets accounts with the role `user` or \
+            `manager` attach the files in that folder. These accounts can then read and overwrite every file in the folder, so store \
+            nothing private there.
 
-            --unrelease undoes a --release. Disks that are already attached stay attached.
+            To withdraw this permission, use --unrelease. Disks that are already attached stay attached.
 
               ovm pool set --release /OVS/users --unrelease /OVS/old
 

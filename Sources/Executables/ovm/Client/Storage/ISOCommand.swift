@@ -50,7 +50,8 @@ struct ISOCommand: AsyncParsableCommand {
                     return try console.confirm(begun, "Task \(begun.task ?? 0) is downloading ISO file \"\(name)\".")
                 }
                 let image = try await transfer.run(client)
-                let approval = image.approved ? "" : " A manager can let all accounts use it: `ovm iso approve \(name)`."
+                let approval =
+                    image.approved ? "" : " An account with the role `manager` can share it with everybody: `ovm iso approve \(name)`."
                 try console.confirm(image, "ISO file \"\(name)\" is ready.\(approval)")
             }
         }
