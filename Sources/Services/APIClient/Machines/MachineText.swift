@@ -46,7 +46,7 @@ package enum MachineText {
         )
         list.add("memory image", machine.image.map { "on \(words($0))" })
         list.add("suspends to", machine.suspendsTo.map(words))
-        list.add("moves to", machine.migration.map(words))
+        list.add("migrates to", machine.migration.map(words))
         list.add("leftovers on", machine.leftoversOn ?? [])
         list.add("preferred servers", preferred(machine))
         list.add("type", needs.domainType)
@@ -89,7 +89,7 @@ package enum MachineText {
         }
         if let rules = request.addRules, !rules.isEmpty { changes.append("added to \(rules.joined(separator: ", "))") }
         if let rules = request.removeRules, !rules.isEmpty { changes.append("removed from \(rules.joined(separator: ", "))") }
-        let task = machine.task.map { " (task \($0) is under way)" } ?? ""
+        let task = machine.task.map { " (current values; task \($0) has not finished)" } ?? ""
         return TextTable.printable("\(machine.name): \(changes.joined(separator: ", "))\(task)") + "\n"
     }
 
@@ -101,7 +101,7 @@ package enum MachineText {
         }
         if request.maximumVirtualCPUs != nil { changes.append("maximum virtual CPUs \(needs.maximumVirtualCPUs)") }
         if let order = request.bootOrder { changes.append("boots from \(bootDevices(order))") }
-        if request.onCrash != nil { changes.append("after a crash \(needs.onCrash)") }
+        if request.onCrash != nil { changes.append("on crash: \(needs.onCrash)") }
         if let isOn = request.display { changes.append("VNC \(isOn ? "on" : "off")") }
         if let text = request.description { changes.append(text.isEmpty ? "no description" : "description \"\(text)\"") }
         if request.configuration != nil { changes.append("new vm.cfg") }
@@ -117,7 +117,7 @@ package enum MachineText {
     private static func automaticStart(of machine: MachineDocument) -> String {
         guard machine.autostart else { return "off" }
         let delay = Int64(machine.startDelaySeconds)
-        return "on, order \(machine.startOrder)" + (delay > 0 ? ", next order \(QuantityText.duration(seconds: delay)) later" : "")
+        return "on, order \(machine.startOrder)" + (delay > 0 ? ", delays later machines by \(QuantityText.duration(seconds: delay))" : "")
     }
 
     private static func words(_ image: ImageDocument) -> String {

@@ -11,7 +11,7 @@ package enum PoolText {
         list.add(
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
         list.add("to do", pool.obstacles ?? [])
-        list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total): \(byStatus)")
+        list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total) (\(byStatus))")
         list.add(
             "memory",
             "\(QuantityText.memory(mebibytes: pool.free.memoryMiB)) of \(QuantityText.memory(mebibytes: pool.capacity.memoryMiB)) free")
@@ -21,10 +21,9 @@ package enum PoolText {
     }
 
     package static func properties(of settings: PoolSettingsDocument) -> PropertyList {
-        let voters = settings.voterLimit == 1 ? "1 server" : "\(settings.voterLimit) servers"
         var list = PropertyList()
-        list.add("CPU overcommit", "\(settings.overcommitRatio) virtual CPUs per physical CPU")
-        list.add("voter limit", "at most \(voters)")
+        list.add("CPU overcommit", "\(QuantityText.count(settings.overcommitRatio, "virtual CPU")) per physical CPU")
+        list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")
         list.add("voter replacement", "after \(QuantityText.duration(seconds: settings.voterReplacementSeconds)) without contact")
         list.add("released storage", settings.releasedPaths ?? [])
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")

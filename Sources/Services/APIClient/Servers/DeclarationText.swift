@@ -1,6 +1,6 @@
 package import APIDocuments
 
-/// The texts of the command line before and after a server is declared dead.
+/// The texts of the command line before and after a server was declared dead.
 package enum DeclarationText {
     /// The kinds of events that show the last sign of life of a server.
     package static let signsOfLife = "server-lost,server-reachable,session-blocked,session-opened,session-released"
@@ -71,7 +71,7 @@ package enum DeclarationText {
             former.machineCount == 0
             ? ""
             : " These virtual machines can start on other servers: \(machines(of: former)). The pool starts the ones that were running."
-        return "\(name) is declared dead.\(freed) \(TextTable.printable(dead.obstacle ?? ""))"
+        return "\(name) was declared dead.\(freed) \(TextTable.printable(dead.obstacle ?? ""))"
     }
 
     private static func machines(of server: ServerDocument) -> String {

@@ -82,8 +82,8 @@ package enum ServerText {
         if let cure = server.obstacle {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
             for machine in machines { table.add([machine.name, machine.status]) }
-            let status = server.status == "dead" ? "declared dead" : server.status
-            let text = "\(name) is in maintenance. Its virtual machines cannot move, because the server is \(status). \(cure)"
+            let text =
+                "\(name) is in maintenance. Its virtual machines cannot migrate while the server's status is \"\(server.status)\". \(cure)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
         var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true), .init("FITS ON ANOTHER SERVER")])
@@ -91,7 +91,7 @@ package enum ServerText {
             let answer: String = machine.obstacle.map { "No. \($0)" } ?? "Yes."
             table.add([machine.name, machine.status, answer])
         }
-        let count = server.machineCount == 1 ? "1 virtual machine" : "\(server.machineCount) virtual machines"
+        let count = QuantityText.count(server.machineCount, "virtual machine")
         var outlook = "Other servers have room for \(server.machineCount == 1 ? "it" : "them")."
         var advice = "To move a running machine, run `ovm vm migrate NAME`."
         if let first = stuck.first?.name {
@@ -111,7 +111,7 @@ package enum ServerText {
         let total = QuantityText.memory(mebibytes: facts.totalMemoryMiB)
         list.add(
             "memory",
-            "\(total), \(QuantityText.memory(mebibytes: facts.reservedMemoryMiB)) of it used by Xen, Domain-0 and unmanaged domains")
+            "\(total), of which Xen, Domain-0 and unmanaged domains use \(QuantityText.memory(mebibytes: facts.reservedMemoryMiB))")
         list.add("processors", String(facts.processors) + (facts.processor.map { ", \(ProcessorText.layout(of: $0))" } ?? ""))
         if let processor = facts.processor { ProcessorText.add(processor, to: &list) }
         list.add("hypervisor", "\(facts.hypervisor) (\(facts.domainTypes.joined(separator: ", ")))")

@@ -46,6 +46,6 @@ package enum TemplateText {
         let approval =
             template.approved
             ? "" : " An account with the role `manager` can share it with everybody: `ovm template approve \(template.name)`."
-        return TextTable.printable("Template \"\(template.name)\" is \(template.status).\(task)\(approval)")
+        return TextTable.printable("Template \"\(template.name)\" is \(VolumeText.phrase(ofStatus: template.status)).\(task)\(approval)")
     }
 }

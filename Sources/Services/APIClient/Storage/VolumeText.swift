@@ -51,7 +51,13 @@ package enum VolumeText {
     package static func sentence(of disk: VolumeDocument) -> String {
         let task = disk.task.map { " Task \($0) is in progress." } ?? ""
         let name = "\(disk.kind == "iso" ? "ISO file" : "Disk") \"\(disk.name)\""
-        return TextTable.printable("\(name) is \(disk.status) (\(exactSize(of: disk)) in repository \"\(disk.repository)\").\(task)")
+        return TextTable.printable(
+            "\(name) is \(phrase(ofStatus: disk.status)) (\(exactSize(of: disk)) in repository \"\(disk.repository)\").\(task)")
+    }
+
+    /// The status of a volume or a template, as words after "is".
+    static func phrase(ofStatus status: String) -> String {
+        ["making": "being created", "resizing": "being resized", "deleting": "being deleted"][status] ?? status
     }
 
     /// The command that deletes a volume.
@@ -79,6 +85,9 @@ package enum VolumeText {
 
     private static func words(_ machine: PackagedMachineDocument) -> String {
         let memory = QuantityText.memory(mebibytes: machine.memoryMiB)
-        return "\(machine.name), \(memory), \(machine.virtualCPUs) virtual CPUs, \(machine.interfaces) interfaces"
+        let (processors, interfaces) = (
+            QuantityText.count(machine.virtualCPUs, "virtual CPU"), QuantityText.count(machine.interfaces, "interface")
+        )
+        return "\(machine.name), \(memory), \(processors), \(interfaces)"
     }
 }

@@ -35,8 +35,9 @@ package enum TaskText {
 
     /// The message after a task was cancelled. Its server may still have to remove something.
     package static func sentence(ofCancelled task: TaskDocument) -> String {
-        let name = "Task \(task.id), \(task.kind) \(task.target),"
-        return task.hasEnded ? "\(name) is \(task.status)." : "\(name) is being cancelled. `ovm task watch \(task.id)` waits until it ends."
+        let name = "Task \(task.id) (\(task.kind) \(task.target))"
+        guard task.hasEnded else { return "\(name) is being cancelled. `ovm task watch \(task.id)` waits until it ends." }
+        return task.status == "cancelled" ? "\(name) was cancelled." : "\(name) has ended with the status \(task.status)."
     }
 
     /// The message after Ctrl-C for a command that waits for these tasks.
@@ -44,7 +45,7 @@ package enum TaskText {
         let numbers = ids.map(String.init)
         guard let first = numbers.first, numbers.count == 1 else {
             return """
-                ovm has stopped waiting, but the tasks continue. To wait for them, run `ovm task watch \(numbers.joined(separator: " "))`. \
+                The tasks continue. To wait for them, run `ovm task watch \(numbers.joined(separator: " "))`. \
                 To cancel one, run `ovm task cancel NUMBER`.
                 """
         }

@@ -54,6 +54,9 @@ package enum QuantityText {
         "\(time.description.prefix(10)) \(time.description.dropFirst(11).prefix(8))Z"
     }
 
+    /// `1 server`, `3 servers`.
+    package static func count(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
+
     private static func read(_ text: String, units: [String: Int]) -> Int? {
         let digits = text.prefix { $0.isASCII && $0.isWholeNumber }
         guard let number = Int(digits), let unit = units[text.dropFirst(digits.count).uppercased()] else { return nil }

@@ -59,7 +59,7 @@ extension DemoPool {
             return Set(list.servers.filter { $0.status == "active" }.map(\.name)) == names ? true : nil
         }
         try makeClient()
-        say("All \(servers.count) servers are active")
+        say(servers.count == 1 ? "The server is active" : "All \(servers.count) servers are active")
     }
 
     /// The master's name; nil while there is none.

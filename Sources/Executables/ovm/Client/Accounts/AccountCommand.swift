@@ -116,7 +116,7 @@ struct AccountCommand: AsyncParsableCommand {
                 for group in group?.names ?? [] { _ = try await client.group(group) }
                 request.password = try PasswordPrompt.readNew(of: name)
                 let account = try await client.createAccount(request)
-                try console.confirm(account, "Account \(name) is created. Log in with `ovm login --name \(name) --server SERVER`.")
+                try console.confirm(account, "Account \(name) was created. Log in with `ovm login --name \(name) --server SERVER`.")
             }
         }
     }
@@ -182,7 +182,7 @@ struct AccountCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 try await client.revokeAccount(name)
-                try console.confirm(DoneDocument(), "Account \(name) is revoked.")
+                try console.confirm(DoneDocument(), "Account \(name) was revoked.")
             }
         }
     }
@@ -200,7 +200,8 @@ struct TokenTarget: ParsableArguments {
         let token = BearerToken()
         if let poolFile, let store = client.query.store {
             let account = try await client.handOver(token, in: poolFile, from: store) { try await use(token) }
-            return try console.confirm(account, "\(poolFile) gives access to the pool as \(account.name) (\(account.role)).")
+            return try console.confirm(
+                account, "The pool file \(poolFile) now has a token of account \(account.name) (role: \(account.role)).")
         }
         let account = try await use(token)
         try console.show(AccountTokenDocument(account: account, token: token)) { token.text + "\n" }

@@ -80,7 +80,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let name = if let account { account } else { try await client.ownAccount().name }
                 try await client.removeToken(number, of: name)
-                try console.confirm(DoneDocument(), "Token \(number) of account \(name) is revoked.")
+                try console.confirm(DoneDocument(), "Token \(number) of account \(name) was revoked.")
             }
         }
     }

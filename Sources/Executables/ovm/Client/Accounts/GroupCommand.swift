@@ -74,7 +74,7 @@ struct GroupCommand: AsyncParsableCommand {
                 let request = CreateGroupRequest(
                     name: name, memoryLimitMiB: limits.memory?.count, virtualCPULimit: limits.vcpus?.count, diskLimitMiB: limits.disk?.count
                 )
-                try console.confirm(try await client.createGroup(request), "Group \"\(name)\" is created.")
+                try console.confirm(try await client.createGroup(request), "Group \"\(name)\" was created.")
             }
         }
     }
@@ -128,7 +128,7 @@ struct GroupCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 try await client.deleteGroup(name)
-                try console.confirm(DoneDocument(), "Group \"\(name)\" is deleted.")
+                try console.confirm(DoneDocument(), "Group \"\(name)\" was deleted.")
             }
         }
     }

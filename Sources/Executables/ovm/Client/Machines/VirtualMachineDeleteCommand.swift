@@ -37,7 +37,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
             let disks = try await client.ownDisks(of: name)
             let done = try await client.deleteMachine(name)
             let rest = disks.isEmpty ? "" : " Its disks still exist. To delete them, run `ovm disk rm \(disks.joined(separator: " "))`."
-            try console.confirm(done, "\(name) is deleted.\(rest)")
+            try console.confirm(done, "\(name) was deleted.\(rest)")
         }
     }
 
@@ -45,7 +45,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
         let names = try await selection.selector.some(client)
         let manner = withDisks ? " with their disks" : ""
         try BulkConfirmation(verb: "delete", manner: manner, isGiven: yes).check(names)
-        let line = { (machine: MachineDocument) in TextTable.printable("\(machine.name) is deleted.") + "\n" }
+        let line = { (machine: MachineDocument) in TextTable.printable("\(machine.name) was deleted.") + "\n" }
         try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
             // The virtual machine is read first, because after the deletion there is nothing left to print.
             let machine = try await client.machine(name)

@@ -54,14 +54,16 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 guard let name = target.selector.only else {
                     let names = try await target.selector.some(client)
-                    let line = { (machine: MachineDocument) in TextTable.printable("\(machine.name) has \(key)=\(value)") + "\n" }
+                    let line = { (machine: MachineDocument) in
+                        TextTable.printable("\(machine.name) now has the tag \(key)=\(value)") + "\n"
+                    }
                     return try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
                         _ = try await client.putTag(key, value, on: name)
                         return try await client.machine(name)
                     }
                 }
                 let tag = try await client.putTag(key, value, on: name)
-                try console.confirm(tag, "\(name) has \(tag.key)=\(tag.value)")
+                try console.confirm(tag, "\(name) now has the tag \(tag.key)=\(tag.value)")
             }
         }
     }

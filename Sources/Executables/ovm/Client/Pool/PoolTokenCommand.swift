@@ -75,7 +75,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 try await client.revokeToken(id)
-                try console.confirm(DoneDocument(), "Token \(id) is revoked.")
+                try console.confirm(DoneDocument(), "Token \(id) was revoked.")
             }
         }
     }

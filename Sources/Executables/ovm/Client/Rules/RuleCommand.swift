@@ -193,7 +193,7 @@ struct RuleCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 try await client.deleteRule(name)
-                try console.confirm(DoneDocument(), "Rule \"\(name)\" is deleted.")
+                try console.confirm(DoneDocument(), "Rule \"\(name)\" was deleted.")
             }
         }
     }

@@ -47,7 +47,7 @@ struct VolumeRemoval {
                     try await areImages
                     ? client.aboutImage { client throws(ClientError) in try await client.deleteVolume(name) } : client.deleteVolume(name)
                 try await client.settle(done, isAwaited: !wait.noWait)
-                try console.confirm(done, "\(areImages ? "ISO file" : "Disk") \"\(name)\" is deleted.")
+                try console.confirm(done, "\(areImages ? "ISO file" : "Disk") \"\(name)\" was deleted.")
             }
         }
     }
