@@ -46,7 +46,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .keyFileUnsafe(let path, let reason):
             """
             The private key \(path) \(reason). \
-            If other users can log in to this server, the key may have been copied. In that case, also create a new key.
+            If other users can log in to this server, also create a new key, because they may have copied this one.
             """
         case .fileFailed(let path, let operation, let errno):
             "The file \(path) cannot be used. `\(operation)` failed: \(SystemErrorText.text(of: errno)). Fix the cause, then try again."

@@ -70,13 +70,11 @@ package struct RunCounter: Hashable, Sendable {
         guard FileManager.default.fileExists(atPath: file) else { return 0 }
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
         guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
-            // A new data directory replaces the inner file, but a damaged outer file would also stop the join.
-            let deletion = file == outerFile ? "delete the damaged file and " : ""
             throw .failed(
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
-                    If you are sure that nobody restored the directory, run `rm -f \(innerFile) \(outerFile)`. If you are not sure, \
-                    \(deletion)follow "Join a server again" in Deploy/README.md.
+                    If you are sure that nobody restored the directory, reset the check with `rm -f \(innerFile) \(outerFile)`. If you are \
+                    not sure, follow "Join a server again" in Deploy/README.md.
                     """)
         }
         return number

@@ -45,7 +45,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .noSuchBridge(let bridge): "The bridge \(bridge) does not exist."
         case .noSuchDisk(let path): "The disk \(path) is outside the folders that this server allows for disks."
         case .tooManyDomains: "The host already has \(SimulatedHostLimits.domains) domains, which is its limit."
-        case .stillBuilding(let number): "Domain \(number) is still being built."
+        case .stillBuilding(let number): "The hypervisor has not finished building the machine's domain (\(number))."
         case .notPaused(let number): "The hypervisor reports that domain \(number) is not paused."
         case .notRunning(let number): "Domain \(number) is not running."
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
@@ -55,8 +55,8 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "Only a guest that has crashed or shut down can be dumped. This guest (domain \(number)) is in another state."
-        case .notSuspended(let number): "The guest (domain \(number)) was expected to be suspended, but is not."
+            "A dump needs a guest that has crashed or shut down, but this guest (domain \(number)) has done neither."
+        case .notSuspended(let number): "The guest (domain \(number)) is not in the suspended state."
         case .suspendCutShort(let number):
             "The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run."
         case .noSuchImage(let path):

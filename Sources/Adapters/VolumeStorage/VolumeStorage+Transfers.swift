@@ -91,7 +91,7 @@ extension VolumeStorage {
 
     private func fileEngine(_ work: Work) throws(StorageStop) -> any FileEngine {
         guard let engine = work.engine as? any FileEngine else {
-            throw .other("A thin pool can only store disks. For ISO files and OVA files, choose a repository in a folder.")
+            throw .other("An LVM thin pool can store only disks. For ISO files and OVA files, choose a repository that is a folder.")
         }
         return engine
     }
@@ -119,7 +119,9 @@ extension VolumeStorage {
         }
         guard let format = PackageMember.Format(beginningWith: Array(start.prefix(try result.get()))) else { return }
         throw .other(
-            "The file is a disk image (\(format.rawValue)), not an ISO file. Make a disk from it with `ovm disk import`, or a template with "
+            """
+            The file is a disk image (\(format.rawValue)), not an ISO file. Make a disk from it with `ovm disk import`, or a template with 
+            """
                 + "`ovm template import`.")
     }
 

@@ -96,8 +96,8 @@ extension Agent {
                 .notice(
                     .error,
                     """
-                    Server \(name) and this server have different pool data at log entry \(index). An agent that has the wrong data will \
-                    exit and log the steps for the repair. Check `journalctl -u ovm-agent` on both servers.
+                    Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
+                    servers. If the data of a server is wrong, its agent exits, and the log tells you what to do.
                     """))
         }
     }

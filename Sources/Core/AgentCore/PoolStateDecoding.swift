@@ -47,8 +47,8 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                On a healthy server, remove the damaged server with `ovm server remove`. On the damaged server, rename the data directory, \
-                then run `ovm pool join`. If the pool has no healthy server, see "Restore a pool" in Deploy/README.md.
+                To get a good copy, remove this server from the pool (`ovm server remove`) and join it again (`ovm pool join`). "Join a \
+                server again" in Deploy/README.md lists the steps. If this is the only server, follow "Restore a pool" instead.
                 """
         )
     }

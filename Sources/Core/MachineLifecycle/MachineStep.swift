@@ -67,7 +67,7 @@ package struct MachineStep: Sendable {
         machine.placement?.order = MachineOrder(action, task: task, isWaiting: !server.isHeard)
         let delay =
             server.mustJoinAgain
-            ? "The virtual machine was not \(done), because server \(server.name) is unreachable."
+            ? "The virtual machine was not \(done), because the pool cannot control server \(server.name)."
             : "The virtual machine will be \(done) as soon as server \(server.name) is reachable again."
         let cause = server.isHeard ? "Server \(server.name) is \(doing)." : "\(delay) \(server.cureOfSilence)"
         tasks.append(.begin(task, kind, cause: cause, isWaiting: !server.isHeard))

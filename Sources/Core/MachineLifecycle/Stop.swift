@@ -51,10 +51,9 @@ extension VirtualMachine {
     package func imageDeleted(failure: String?, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
-        let name = servers[image.server].name
         step.forgetImage(
             failure.map { "The file with its saved memory could not be deleted from \(image.storage(servers)). \($0)" }
-                ?? "Server \(name) has deleted the machine's saved memory from \(image.storage(servers)).")
+                ?? "Its saved memory was deleted from \(image.storage(servers)).")
         return step
     }
 
@@ -66,8 +65,8 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
             """
-            Server \(servers[image.server].name) \(event) while it was deleting the machine's saved memory. The file may still be on \
-            \(image.storage(servers)).
+            Server \(servers[image.server].name) \(event) before it could delete the machine's saved memory. That memory may still be in a \
+            file on \(image.storage(servers)).
             """
         )
         return step

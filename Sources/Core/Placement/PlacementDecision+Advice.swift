@@ -123,8 +123,7 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                This difference prevents a migration, but not a normal start. If you stop the machine, the pool may choose \(server) for \
-                the next start.
+                This difference prevents a migration, but the machine could still start on \(server) after a stop.
                 """
         case .storageNotShared:
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."

@@ -191,7 +191,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .dead: "was declared dead"
         case .withoutRole: "does not have the role `vm`"
         case .imageNotReached(let image):
-            image.root.map { "does not have the shared storage \($0), where the memory image is" }
+            image.root.map { "does not have the shared storage \($0), which holds the saved memory" }
                 ?? "cannot read the memory image, which is on the local disk of server \(image.name)"
         case .processorDiffers(let gap, let server): Self.words(gap, server)
         case .runsThere: "is the machine's current server"

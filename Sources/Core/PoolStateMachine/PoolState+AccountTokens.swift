@@ -12,7 +12,8 @@ extension PoolState {
     func checkIsNew(_ digest: SHA256Digest) throws(Refused) {
         guard accountsByToken[digest] == nil else {
             throw Refused(
-                .accountTokenTaken, "The new token is identical to an existing one. Run the same command again to get a new token.")
+                .accountTokenTaken,
+                "By chance, the new random token is identical to an existing one. Run the command again to get another token.")
         }
     }
 
@@ -65,7 +66,10 @@ extension PoolState {
         } else {
             try change(
                 changed, .accountTokenAdded,
-                "Account \(account.name) has a new token with the role `\(new.scope.word)`. The token is listed as number \(appliedIndex).",
+                """
+                Account \(account.name) has a new token (number \(appliedIndex)). The token gives the rights of the role \
+                `\(new.scope.word)`.
+                """,
                 entry)
         }
     }

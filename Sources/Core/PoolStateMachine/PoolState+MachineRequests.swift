@@ -135,7 +135,7 @@ extension PoolState {
             return "Server \(verdict.name) \(refusal.message). "
         }
         let rest = decision.verdicts.dropFirst(limit)
-        let subject = rest.first.map { rest.count == 1 ? "Server \($0.name) is" : "Server \($0.name) and \(rest.count - 1) more are" }
+        let subject = rest.first.map { rest.count == 1 ? "Server \($0.name) is" : "Server \($0.name) and the remaining servers are" }
         return sentences.joined() + (subject.map { "\($0) also unsuitable. " } ?? "")
     }
 
@@ -240,9 +240,8 @@ extension PoolState {
         throw Refused(
             .forceNeeded,
             """
-            Virtual machine \(machine.name) was not changed, because it could crash. Going from \(present) to \(memory) would take away \
-            more than half of its memory. If you accept this risk, add `--force`: `ovm vm set \(machine.name) --memory \(memory.count)M \
-            --force`.
+            Virtual machine \(machine.name) was not changed, because losing more than half of its memory (from \(present) to \(memory)) \
+            could crash it. If you accept this risk, add `--force`: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
             """)
     }
 }

@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                You can open at most \(PoolLimits.releasedPaths) folders to all users. Add fewer folders, or withdraw one that is open \
-                now: `ovm pool set --unrelease PATH`.
+                The pool keeps a list of the folders that users may use for disks. This list is limited to \(PoolLimits.releasedPaths) \
+                folders. To take a folder off the list, run `ovm pool set --unrelease PATH`.
                 """)
         }
     }

@@ -379,8 +379,7 @@ extension PoolState {
         }
         if let taken = active.first(where: { $0.peerAddress == joiner.peerAddress || $0.queryAddress == joiner.queryAddress }) {
             let (address, option) = taken.peerAddress == joiner.peerAddress ? (taken.peerAddress, "address") : (taken.queryAddress, "query")
-            throw Refused(
-                .serverNameTaken, "Server \(taken.name) already uses \(address). Choose another address: `--\(option) HOST:PORT`.")
+            throw Refused(.serverNameTaken, "Server \(taken.name) already uses \(address). Use another address: `--\(option) HOST:PORT`.")
         }
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
             throw Refused(

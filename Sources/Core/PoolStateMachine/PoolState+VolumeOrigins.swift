@@ -70,8 +70,9 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) is not a disk yet, so it cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle). Choose another source. If you want a \
-                    copy of the same kind, set `kind` to `\(original.kind == .iso ? "iso" : "disk")` in your API request.
+                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle). Choose another source. To copy the \
+                    \(original.kind == .iso ? "ISO file" : "disk") instead, set `kind` to `\(original.kind == .iso ? "iso" : "disk")` in \
+                    your API request.
                     """)
         }
         let wanted = size ?? original.size

@@ -121,7 +121,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                \(volume.subject) has \(volume.size), and a disk can only grow. To enlarge it, choose more than \(volume.size). If you \
+                \(volume.subject) can only grow. Choose more than its current size, \(volume.size). If you \
                 need a smaller disk, create one (`ovm disk create`) and copy the data to it.
                 """)
         }
@@ -168,8 +168,8 @@ extension PoolState {
             isApproved
             ? "\(volume.subject) is now approved, so every account may use it."
             : """
-            \(volume.subject) is no longer approved for all accounts. Now only its owner, members of its group, and accounts with the role \
-            `manager` can use it.
+            \(volume.subject) is no longer approved for all accounts. Now only the file's owner, members of the file's group, and accounts \
+            with the role `manager` can use it.
             """
         note(entry, volume, .volumeChanged, news)
     }

@@ -155,7 +155,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .tooMany: "Close another console, or try again later."
         case .notAllowed: "Log in again with an account that is allowed to open this console."
         case .faulty: ""
-        case .lost: "Check the server (`ovm server ls`) and the virtual machine (`ovm vm ls`). Then open the console again."
+        case .lost: "Check with `ovm vm ls` that the virtual machine is still running. Then open the console again."
         }
     }
 

@@ -95,7 +95,7 @@ package enum StorageError: Error, Hashable, Sendable {
         case .schemaTooNew(let found, let supported):
             """
             The pool database was written by a newer version of ovm (schema \(found), but this version supports up to \(supported)). \
-            Install the newer version again. Servers of a pool cannot be downgraded.
+            Servers of a pool cannot be downgraded. Go back to the newer version.
             """
         case .damaged(let path, let row):
             """

@@ -44,7 +44,7 @@ package enum ClientError: Error, Hashable, Sendable {
         case .taskOutOfReach(let task):
             """
             Task \(task) was started, but its result is unknown, because contact with the Server Pool Master was lost. Wait a moment, then \
-            run `ovm task show \(task)`. If the task failed or was cancelled, repeat your original command.
+            run `ovm task show \(task)`. Repeat your original command only if the task was unsuccessful.
             """
         case .problem(let problem):
             problem.commandLineDetail

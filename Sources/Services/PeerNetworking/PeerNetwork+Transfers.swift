@@ -96,7 +96,7 @@ extension PeerNetwork: TransferPort {
             try await withTaskCancellationHandler {
                 try await opened.futureResult.get()
             } onCancel: {
-                stream.close(TransferFailure("The pool had cancelled the migration."))
+                stream.close(TransferFailure("The migration was cancelled."))
             }
         } catch let failure as TransferFailure {
             throw failure
@@ -150,7 +150,7 @@ extension PeerNetwork: TransferPort {
             return try await withTaskCancellationHandler {
                 try await met.futureResult.get()
             } onCancel: {
-                met.fail(TransferFailure("The pool had cancelled the migration."))
+                met.fail(TransferFailure("The migration was cancelled."))
             }
         } catch {
             throw error as? TransferFailure ?? TransferFailure(Self.explain("The transfer failed", error))
@@ -204,7 +204,7 @@ extension PeerNetwork: TransferPort {
             return refuse(id, stream, "The limit of \(configuration.limits.transfers) incoming migrations was reached.")
         }
         guard !others.contains(where: { $0.transfer == attempt && $0.server == server }) else {
-            return refuse(id, stream, "The source server had opened a second connection for the same migration.")
+            return refuse(id, stream, "The source server opened a second connection for the same migration.")
         }
         if let awaited = board.awaited[attempt] {
             guard awaited.peer == server else { return refuse(id, stream, Self.notThePeer) }
@@ -217,7 +217,7 @@ extension PeerNetwork: TransferPort {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
                 network.refuse(
-                    id, stream, "After \(patience.components.seconds) s, the agent was still not ready to receive the machine.")
+                    id, stream, "Its agent did not become ready for the migration within \(patience.components.seconds) s.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

@@ -146,7 +146,10 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         case .transferEnd(nil) where isSender ? finisher != nil : end == nil: conclude(.success(()))
         case .transferEnd(nil): fail("\(other) aborted the transfer before everything was sent.")
         case .transferEnd(let failure?):
-            conclude(.failure(TransferFailure("\(other) aborted the transfer. \(failure.cause)")))
+            // Only an article or a pronoun can safely lose its capital letter.
+            let isClause = failure.cause.hasPrefix("The ") || failure.cause.hasPrefix("Its ")
+            let reason = isClause ? ", because \(lower(failure.cause))" : ". \(failure.cause)"
+            conclude(.failure(TransferFailure("\(other) aborted the transfer\(reason)")))
             shut(nil)
         case .hello, .message, .goodbye, .consoleCall, .consoleAccepted, .consoleBytes, .consoleEnd, .transferCall, .transferAccepted,
             .transferBytes:
@@ -218,7 +221,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         isClosing = true
         guard let context else { return }
-        sayEnd(failure ?? TransferFailure("Its agent gave no reason."))
+        sayEnd(failure ?? TransferFailure("Its agent closed the connection."))
         timer?.cancel()
         let channel = context.channel
         // The other end must not keep the connection open by not reading.

@@ -14,7 +14,7 @@ final class PeerTransferStream: TransferStream {
         self.handler = NIOLoopBound(handler, eventLoop: eventLoop)
     }
 
-    deinit { close(TransferFailure("Its agent gave no reason.")) }
+    deinit { close(TransferFailure("Its agent closed the connection.")) }
 
     /// Answers the request, so that the other end starts to send.
     func accept() {

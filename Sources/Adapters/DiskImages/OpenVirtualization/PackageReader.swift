@@ -14,7 +14,7 @@ enum PackageReader {
         let descriptors = archive.files.filter { $0.name.lowercased().hasSuffix(".ovf") }
         guard let descriptor = descriptors.first, descriptors.count == 1 else {
             throw file.refusal(
-                "is a tar archive, but not an OVA file. An OVA file contains exactly one .ovf file",
+                "is a tar archive, but not an OVA file, because it does not contain exactly one .ovf file",
                 "Unpack the archive with `tar -xf FILE`, then upload the disk image.")
         }
         let machine = try read(descriptor)

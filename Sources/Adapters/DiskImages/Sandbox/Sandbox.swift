@@ -48,7 +48,11 @@ struct Sandbox: Sendable {
         case .failure(let failure):
             guard failure.code != ENOENT else {
                 throw VolumeError(
-                    .other, "The sandbox program \(words[0]) is missing on a server. Install it on all servers, then try again.")
+                    .other,
+                    """
+                    At least one server lacks the program \(words[0]). Install the package with that program on all servers, then try again.
+                    """
+                )
             }
             throw .system("run the sandbox program \(words[0])", failure.code, check: words[0])
         }

@@ -13,7 +13,8 @@ extension FolderEngine {
         let (folder, binned) = (location.folder, "\(attempt.job)-\(location.name)")
         if let status = try folder.status(of: location.name), try bin.status(of: binned) == nil {
             guard status.isFile else {
-                throw .other("The agent cannot delete \(location.path), because it is not a regular file. Delete it by hand on a server.")
+                throw .other(
+                    "The path \(location.path) is not a regular file. The agent deletes only regular files, so delete this path by hand.")
             }
             try folder.move(location.name, to: binned, in: bin)
             if let moved = try bin.status(of: binned), moved.inode != status.inode {

@@ -31,9 +31,9 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. If `ovm storage ls` does not list \(root.path), delete the \
-                damaged file and try again. If \(root.path) is listed, overwrite the damaged file with {"identity": "UUID"}. `ovm storage \
-                show NAME` shows the repository's UUID.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. Run `ovm storage ls`. If \(root.path) is not listed, delete the \
+                damaged file and try again. If \(root.path) is listed, look up its UUID with `ovm storage show NAME`. Then write that UUID \
+                into the damaged file, in the form {"identity": "UUID"}.
                 """)
         }
         return identity

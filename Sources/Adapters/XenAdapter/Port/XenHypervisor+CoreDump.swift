@@ -46,7 +46,7 @@ extension XenHypervisor {
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
             let tooEarly = "A dump is possible only after the guest has crashed or shut down."
-            throw XenFailure(what, reason: info.dying ? "The dump was interrupted, because the domain was destroyed." : tooEarly)
+            throw XenFailure(what, reason: info.dying ? "The memory dump was interrupted, because the domain was destroyed." : tooEarly)
         }
         return info.current_memkb * 1_024
     }

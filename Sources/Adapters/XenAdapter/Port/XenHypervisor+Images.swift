@@ -95,7 +95,7 @@ extension XenHypervisor {
         guard descriptor >= 0 else {
             let cause =
                 errno == ENOENT
-                ? "is missing. Restore the image" : "cannot be opened: \(String(cString: strerror(errno))). Fix the cause"
+                ? "is missing. Put the file back" : "cannot be opened: \(String(cString: strerror(errno))). Fix the cause"
             throw XenFailure(
                 what,
                 reason: """

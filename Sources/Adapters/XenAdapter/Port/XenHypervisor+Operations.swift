@@ -54,8 +54,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The agent controls only domains that ovm has started, and domain \(domain) is not one of them. Run `xl list` on the \
-                    machine's server.
+                    The machine's domain (\(domain)) was not started by ovm, so the agent leaves it alone. To inspect the domain, run `xl \
+                    list \(domain)` on the machine's server.
                     """)
         }
         return uuid
@@ -174,7 +174,7 @@ extension XenHypervisor {
                     what,
                     reason: """
                         The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. \
-                        To free memory, stop another virtual machine on that server.
+                        Free some memory on the server.
                         """)
             }
             usleep(200_000)

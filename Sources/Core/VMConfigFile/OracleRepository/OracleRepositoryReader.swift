@@ -172,8 +172,8 @@ struct OracleRepositoryReader {
             report(
                 file.path,
                 """
-                The file \(file.path) (\(file.bytes >> 20) MiB) is not used by any adopted virtual machine. Delete the file only if you \
-                are sure that nobody needs it.
+                The file \(file.path) (\(file.bytes >> 20) MiB) is not used by any virtual machine that was adopted from Oracle VM. Delete \
+                the file only if you are sure that nobody needs it.
                 """
             )
         }

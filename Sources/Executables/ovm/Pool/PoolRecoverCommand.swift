@@ -22,8 +22,8 @@ struct PoolRecoverCommand: AsyncParsableCommand {
 
             3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
 
-            4. Switch all other servers off, including the surviving ones. Otherwise a virtual machine could run on two servers at once, \
-            which corrupts its disks.
+            4. Switch off every server except the chosen one, even those that still work. Otherwise a virtual machine could run on two \
+            servers at once, which corrupts its disks.
 
             5. Run `ovm pool recover` on the chosen server, and type the pool's name at the prompt. The command refuses if it can still \
             reach another voting server.

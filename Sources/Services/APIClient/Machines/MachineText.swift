@@ -36,7 +36,9 @@ package enum MachineText {
         list.add("status", status: status(of: machine))
         list.add("cause", machine.cause)
         if machine.obstacle != machine.cause { list.add("not started yet", machine.obstacle) }
-        if machine.locked { list.add("locked", "cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`") }
+        if machine.locked {
+            list.add("locked", "The machine cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`.")
+        }
         list.add("wanted", machine.intent)
         list.add("owner", machine.owner)
         list.add("group", machine.group)
@@ -144,8 +146,8 @@ package enum MachineText {
         guard machine.server == nil else { return nil }
         let command = machine.status == "Suspended" ? "resume" : "start"
         return """
-            \(machine.name) is not running, so it has no display yet. Run `ovm vm \(command) \(machine.name)` in another terminal. \
-            This command keeps waiting.
+            \(machine.name) is not running, so it has no display yet. Run `ovm vm \(command) \(machine.name)` in another terminal. Waiting \
+            for the display.
             """
     }
 

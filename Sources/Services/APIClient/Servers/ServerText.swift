@@ -82,8 +82,9 @@ package enum ServerText {
         if let cure = server.obstacle {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
             for machine in machines { table.add([machine.name, machine.status]) }
+            let status = server.status == "dead" ? "declared dead" : server.status
             let text =
-                "\(name) is in maintenance. Its virtual machines cannot migrate while the server's status is \"\(server.status)\". \(cure)"
+                "\(name) is now in maintenance. Its virtual machines cannot migrate, because \(name) is also \(status). \(cure)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
         var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true), .init("FITS ON ANOTHER SERVER")])
@@ -97,7 +98,7 @@ package enum ServerText {
         if let first = stuck.first?.name {
             outlook =
                 stuck.count == 1
-                ? "No other server can take \(first)." : "No other server can take \(first) and \(stuck.count - 1) more."
+                ? "No other server can take \(first)." : "No other server can take \(stuck.count) of them."
         }
         // The check gives advice only about a running machine.
         if let running = stuck.first(where: { $0.status == "Running" }) {

@@ -32,7 +32,7 @@ package actor OutgoingFile {
         }
         var isFolder: ObjCBool = false
         guard length > 0, !FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) || !isFolder.boolValue else {
-            throw .badRequest(cause: "\(path) is an empty file or a folder. Choose another file.")
+            throw .badRequest(cause: "\(path) is a folder or an empty file. Choose another file.")
         }
     }
 

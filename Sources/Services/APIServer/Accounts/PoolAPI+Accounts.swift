@@ -125,8 +125,8 @@ extension PoolAPI {
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
             throw APIRefusal(
-                .badRequest, cause: "\(subject) cannot have an expiry time of \(seconds) seconds.",
-                cure: "Choose a time from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
+                .badRequest, cause: "\(subject) cannot have a lifetime of \(seconds) seconds.",
+                cure: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
         }
         return milliseconds
     }

@@ -26,7 +26,7 @@ extension PoolAPI {
         guard filter.to == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameter `to`.",
-                cure: "For a stream, omit `to`. For a list, keep `to` and send the header `Accept: application/json`.")
+                cure: "Omit that parameter, or ask for a list of past events with the header `Accept: application/json`.")
         }
         let consistency = try Self.consistency(of: request)
         // The first events are read before the stream begins, so that missing events get 410 and do not end the stream.

@@ -19,7 +19,7 @@ struct ListPage<Key: Comparable & Sendable>: Sendable {
         limit =
             try request.query["limit"].map { (text) throws(APIRefusal) in
                 guard let limit = Int(text), (1...most).contains(limit) else {
-                    throw .badValue("limit", text, expected: "1 to \(most)")
+                    throw .badField("limit", text, expected: "a number from 1 to \(most)")
                 }
                 return limit
             } ?? most

@@ -60,7 +60,9 @@ struct PoolStatePage: Sendable {
         let most = APILimits.stateElements
         limit =
             try request.query["limit"].map { (text) throws(APIRefusal) in
-                guard let limit = Int(text), (1...most).contains(limit) else { throw .badValue("limit", text, expected: "1 to \(most)") }
+                guard let limit = Int(text), (1...most).contains(limit) else {
+                    throw .badField("limit", text, expected: "a number from 1 to \(most)")
+                }
                 return limit
             } ?? most
         after = try request.query["after"].map { (text) throws(APIRefusal) in

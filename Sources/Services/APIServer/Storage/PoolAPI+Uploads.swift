@@ -160,7 +160,7 @@ extension PoolView {
                 .notFound, cause: "Task \(task.id) is not an upload.",
                 cure:
                     """
-                    Look up the disk or ISO file with GET /v1/volumes/{name}. The field `uploadTo` in the answer has the URL for the upload.
+                    To find the upload URL of a disk or an ISO file, send GET /v1/volumes/{name} and read the field `uploadTo`.
                     """
             )
         }

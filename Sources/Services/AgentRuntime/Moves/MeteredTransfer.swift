@@ -59,7 +59,7 @@ actor MeteredTransfer: TransferStream {
         } catch {
             // A cancelled caller closes the stream.
             base.close(TransferFailure("Its agent is stopping."))
-            throw TransferFailure("The transfer was cancelled.")
+            throw TransferFailure("The migration was cancelled.")
         }
     }
 

@@ -5,7 +5,7 @@ actor MoveWay {
     private var stream: (any TransferStream)?
     private(set) var isCancelled = false
 
-    static let cancelled = TransferFailure("The pool had cancelled the migration.")
+    static let cancelled = TransferFailure("The migration was cancelled.")
 
     /// Stores the stream. If the migration was already cancelled, closes the stream at once.
     func take(_ stream: any TransferStream) throws(TransferFailure) {

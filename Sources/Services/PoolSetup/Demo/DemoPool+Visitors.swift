@@ -45,7 +45,11 @@ extension DemoPool {
         }
         guard ended.status == "done" else {
             throw DemoError(
-                "The disks of virtual machine \(machine) were not created. \(ended.cause ?? "See the agents' logs in \(settings.folder).")")
+                """
+                The disks of the virtual machine "\(machine)" were not created. \
+                \(ended.cause ?? "See the agents' logs in \(settings.folder).")
+                """
+            )
         }
     }
 

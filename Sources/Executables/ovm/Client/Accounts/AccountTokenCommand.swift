@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm account token`
 struct AccountTokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Manage the tokens of an account, for example for scripts.",
+        commandName: "token", abstract: "Manage the access tokens of an account.",
         subcommands: [List.self, Create.self, Remove.self])
 
     struct List: AsyncParsableCommand {

@@ -48,7 +48,10 @@ struct EventCommand: AsyncParsableCommand {
                 try console.show(list) { EventText.table(of: list.events) }
                 if let index = list.tagsMissingThrough {
                     Console.note(
-                        "This list is incomplete. The pool has deleted old events about tag changes, up to and including event \(index).\n"
+                        """
+                        This list is incomplete. The pool has deleted old tag changes, so the list has tag changes only after event \
+                        \(index).\n
+                        """
                     )
                 }
             }

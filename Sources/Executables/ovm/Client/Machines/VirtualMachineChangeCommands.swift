@@ -12,16 +12,15 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 
             To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
 
-            A virtual machine with local disks cannot migrate. If none of its local disks is in a repository, you can move the machine by \
-            hand. Stop the machine, and copy each local disk to the same path on the new server. Make sure that you do not overwrite a \
-            disk there. Then set --preferred to the new server, and start the machine.
+            A virtual machine with local disks cannot migrate. To move such a machine by hand, see "Move a machine with local disks" in \
+            MANUAL.md.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
 
-            After a server loses power, the pool restarts the virtual machines that were running there. Those with --start-order 0 start \
-            first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay 30s`, virtual machines with --start-order 2 \
-            wait until db01 has run for 30 seconds.
+            When a server comes back after a power cut, or is declared dead, the pool restarts the virtual machines that were running \
+            there. Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay \
+            30s`, virtual machines with --start-order 2 wait until db01 has run for 30 seconds.
 
             The virtual machine must be off before you change --boot, --maxmem, --maxvcpus or --vnc. For other settings of the vm.cfg, \
             use `ovm vm edit`.
