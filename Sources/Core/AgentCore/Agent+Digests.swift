@@ -97,7 +97,7 @@ extension Agent {
                     .error,
                     """
                     Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
-                    servers. If the data of a server is wrong, its agent exits, and the log tells you what to do.
+                    servers. An agent with wrong data exits and prints repair instructions there.
                     """))
         }
     }

@@ -76,7 +76,7 @@ extension Agent {
             halt(
                 """
                 This agent is stopping, because another agent has connected to the pool under the same name, \(server.name). \
-                This server or its data directory was probably copied. Find out which of the two servers is the original. \
+                One of the two servers is probably a copy of the other, or uses a copy of its data directory. \
                 Switch the copy off, then restart the agent on the original.
                 """, &effects)
             return false

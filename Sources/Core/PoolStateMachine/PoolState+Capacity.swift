@@ -24,7 +24,7 @@ extension PoolState {
                 others can start on the server until memory is free.
                 """
         } else if former > .zero {
-            consequence = " The server is no longer short of memory. Its virtual machines need \(reserved.memory)."
+            consequence = " The server is no longer short of memory."
         }
         if let time = facts.slowWriteTime {
             let milliseconds = time.wholeNanoseconds / 1_000_000

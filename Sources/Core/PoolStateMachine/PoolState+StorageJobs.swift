@@ -187,7 +187,7 @@ extension PoolState {
     func requireUnread(_ volume: Volume) throws(Refused) {
         guard let task = storage.content.jobs.reading(volume.id) else { return }
         throw Refused(
-            .volumeInUse, "Task \(task) is copying \(volume.mention). Try again when the task has ended: `ovm task watch \(task)`.")
+            .volumeInUse, "Task \(task) is copying \(volume.mention). Wait for the task (`ovm task watch \(task)`), then try again.")
     }
 
     // MARK: Cancelling

@@ -33,7 +33,11 @@ extension PoolState {
         guard let version else {
             throw Refused(
                 .changedMeanwhile,
-                "The change was not made, because the object was probably deleted in the meantime. Check whether it still exists.")
+                """
+                The change was not made. The item that you tried to change may have been deleted in the meantime. Check whether it still \
+                exists.
+                """
+            )
         }
         throw Refused(
             .changedMeanwhile,

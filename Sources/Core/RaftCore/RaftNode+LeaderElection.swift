@@ -271,7 +271,7 @@ extension RaftNode {
 
     /// Stops leading, but stays in the term. Its heartbeats would keep the followers from electing another leader (hazard L3).
     mutating func stepDown(because cause: String) {
-        effects.append(.notice("This server is no longer the master, because \(cause)."))
+        effects.append(.notice("This server has stepped down as master, because \(cause)."))
         follow(nil, in: term)
     }
 

@@ -155,7 +155,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .tooMany: "Close another console, or try again later."
         case .notAllowed: "Log in again with an account that is allowed to open this console."
         case .faulty: ""
-        case .lost: "Check with `ovm vm ls` that the virtual machine is still running. Then open the console again."
+        case .lost: "Wait a moment, then open the console again. If that fails, check the server with `ovm server ls`."
         }
     }
 

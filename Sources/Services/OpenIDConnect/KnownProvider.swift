@@ -27,7 +27,7 @@ struct KnownProvider: Sendable {
         guard let addresses = ProviderAddresses(document, issuer: issuer) else {
             throw .unsuitable(
                 cause: document.issuer == issuer.description
-                    ? "The identity provider has published an address that is not a valid HTTPS address."
+                    ? "The OpenID configuration of the identity provider contains a URL that is not a valid HTTPS URL."
                     : "The identity provider reports an issuer URL that does not match the setting `issuer` in the server's sso.json.")
         }
         let keys = try await get(KeySetDocument.self, addresses.keys, client).usable

@@ -230,7 +230,7 @@ extension PeerNetwork: TransferPort {
         connections[id]?.transfer = nil
         connections[id]?.isRefusedTransfer = true
         let name = connections[id]?.server.map { "\($0)" } ?? "unknown"
-        log.warning("An incoming migration was refused. \(cause)", metadata: ["server": "\(name)"])
+        log.warning("This server refused an incoming migration. \(cause)", metadata: ["server": "\(name)"])
         stream.close(TransferFailure(cause))
     }
 

@@ -221,7 +221,7 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         guard !isClosing else { return }
         isClosing = true
         guard let context else { return }
-        sayEnd(failure ?? TransferFailure("Its agent closed the connection."))
+        sayEnd(failure ?? TransferFailure("No reason was given."))
         timer?.cancel()
         let channel = context.channel
         // The other end must not keep the connection open by not reading.

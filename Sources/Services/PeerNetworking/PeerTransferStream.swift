@@ -14,7 +14,7 @@ final class PeerTransferStream: TransferStream {
         self.handler = NIOLoopBound(handler, eventLoop: eventLoop)
     }
 
-    deinit { close(TransferFailure("Its agent closed the connection.")) }
+    deinit { close(TransferFailure("No reason was given.")) }
 
     /// Answers the request, so that the other end starts to send.
     func accept() {

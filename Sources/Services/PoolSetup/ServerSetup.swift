@@ -45,7 +45,7 @@ package struct ServerSetup: Sendable {
                 cause: "\(path.prefix(80)) cannot be a storage root.",
                 cure:
                     """
-                    Set --storage-root to an absolute path. Leave out `.`, `..`, double slashes and a trailing \
+                    Set --storage-root to a path that begins with a slash. Leave out `.`, `..`, double slashes and a trailing \
                     slash.
                     """
             )

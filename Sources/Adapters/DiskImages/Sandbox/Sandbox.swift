@@ -50,7 +50,8 @@ struct Sandbox: Sendable {
                 throw VolumeError(
                     .other,
                     """
-                    At least one server lacks the program \(words[0]). Install the package with that program on all servers, then try again.
+                    At least one server lacks the program \(words[0]). On all servers, install the package that contains this program. \
+                    Then try again.
                     """
                 )
             }

@@ -20,7 +20,7 @@ struct FolderEngine: FileEngine {
     /// Opens the folder if it is this repository. Without its storage, a mount point is an empty folder, and must not be written to.
     func openRoot() throws(StorageStop) -> OpenFolder {
         guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
-            throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage there.")
+            throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage at that path.")
         }
         return root
     }

@@ -53,7 +53,7 @@ package struct BootPlan: Hashable, Sendable {
         guard firmware == "pvgrub32" || firmware == "pvgrub64" else {
             throw XenRefusal(
                 cause: "A pv or pvh machine cannot use the firmware \"\(ForeignText.shown(firmware, longest: 80))\".",
-                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\". You can also remove `firmware` and set `kernel` or `bootloader`.")
+                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\". Alternatively, remove `firmware` and set `kernel` or `bootloader`.")
         }
         guard kernel == nil else {
             throw XenRefusal(cause: "The configuration sets both `kernel` and `firmware`.", cure: "Remove one of them.")

@@ -99,7 +99,7 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause), then resume the machine again. To give up the saved memory instead, run `ovm \
+                    The memory image \(file.path) \(cause), then resume the machine again. To discard the memory image instead, run `ovm \
                     vm stop \(image.machineName) --force` and start the machine. The guest then loses its unsaved data.
                     """)
         }

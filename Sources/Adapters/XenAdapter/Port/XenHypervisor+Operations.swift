@@ -54,8 +54,8 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The machine's domain (\(domain)) was not started by ovm, so the agent leaves it alone. To inspect the domain, run `xl \
-                    list \(domain)` on the machine's server.
+                    The machine's domain (ID \(domain)) was not started by ovm, so the agent leaves it alone. To inspect the domain, run \
+                    `xl list \(domain)` on the machine's server.
                     """)
         }
         return uuid
@@ -64,7 +64,8 @@ extension XenHypervisor {
     /// Rejects an incomplete domain, which lacks devices or memory. It remains if an agent ended while it built the domain.
     private func requireWhole(_ domain: UInt32, _ what: String) throws(XenFailure) {
         guard try XenStore(library).bytes("/local/domain/\(domain)/\(OwnershipRecord.builtNode)", longest: 1) != nil else {
-            throw XenFailure(what, reason: "An earlier start was interrupted and left a half-built domain behind.")
+            throw XenFailure(
+                what, reason: "The domain was only half built, because an earlier start was interrupted. Start the virtual machine again.")
         }
     }
 

@@ -37,7 +37,7 @@ extension LibxlDomainConfiguration {
                 throw XenRefusal(
                     cause:
                         """
-                        The setting `\(key)` in the vm.cfg lists only CPUs that the server does not have (it has \(topology.nodes.count)).
+                        The server has \(topology.nodes.count) CPUs, but the setting `\(key)` in the vm.cfg lists none of them.
                         """,
                     cure: "Correct `\(key)` with `ovm vm edit`, or choose a server with more CPUs.")
             }

@@ -16,7 +16,10 @@ extension DomainInterpreter {
         guard let boot = try text("boot") else { return nil }
         if !boot.value.utf8.allSatisfy({ "acdn".utf8.contains($0) }) {
             warnings.add(
-                "The boot order \(DisplayText.quoted(boot.value)) is not valid. Write letters: c for disk, d for CD, n for network, a for floppy.",
+                """
+                The boot order \(DisplayText.quoted(boot.value)) is not valid. Use only these letters: c (disk), d (CD), n (network), a \
+                (floppy).
+                """,
                 at: boot.position)
         }
         return boot.value

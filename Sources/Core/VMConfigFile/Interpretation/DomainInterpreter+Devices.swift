@@ -48,7 +48,7 @@ extension DomainInterpreter {
             warnings.add("The value of `\(key)` is an empty string, not a list. Write \(key) = [].", at: entry.value.position)
             return []
         case .text, .dictionary:
-            warnings.add("The key `\(key)` should be a list. Its value is read as a list with one element.", at: entry.value.position)
+            warnings.add("The value of `\(key)` has no square brackets. ovm reads it as a list with one element.", at: entry.value.position)
             return [entry.value]
         case .number, .numeral, .boolean, .nothing:
             throw refusal(

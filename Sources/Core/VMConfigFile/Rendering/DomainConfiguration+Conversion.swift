@@ -17,7 +17,7 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: file)
         } catch {
             throw DomainConfigurationError(
-                file: file, at: start, cause: "The converted vm.cfg would be too large.", cure: "Shorten the file.")
+                file: file, at: start, cause: "The file would be too large after the conversion.", cure: "Shorten the file.")
         }
         guard reader == .xl || again.settings == settings else {
             throw DomainConfigurationError(

@@ -131,7 +131,7 @@ struct ConfigurationParser {
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
                 cure: hasUnit
                     ? "Write the number without a unit. Memory is in MiB, such as 4096."
-                    : "Write only digits, without leading zeros. If you meant text, put the value in quotes.")
+                    : "If the value is text, put it in quotes. If it is a number, write only digits, without leading zeros.")
         }
     }
 }

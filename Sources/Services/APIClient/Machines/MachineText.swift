@@ -146,8 +146,8 @@ package enum MachineText {
         guard machine.server == nil else { return nil }
         let command = machine.status == "Suspended" ? "resume" : "start"
         return """
-            \(machine.name) is not running, so it has no display yet. Run `ovm vm \(command) \(machine.name)` in another terminal. Waiting \
-            for the display.
+            \(machine.name) is not running, so it has no display yet. This command waits until the machine runs. Run `ovm vm \(command) \
+            \(machine.name)` in another terminal.
             """
     }
 

@@ -92,9 +92,9 @@ struct EventFilter: Sendable {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
         guard read.kind != nil || read.name != nil, read.kind.map(kinds.contains) ?? true else {
-            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "is not valid"
+            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "has neither a kind nor a name"
             throw APIRefusal(
-                .badRequest, cause: "The event filter \(APIRefusal.shown(text)) \(fault).",
+                .badRequest, cause: "The value \(APIRefusal.shown(text)) of the filter `\(name)` \(fault).",
                 cure: "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")
         }
         return read

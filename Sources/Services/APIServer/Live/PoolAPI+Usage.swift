@@ -120,7 +120,7 @@ struct UsagePeriod: Hashable, Sendable {
         guard let text = request.query[name] else { return nil }
         guard text.hasSuffix("s"), let seconds = Int64(text.dropLast()), range.contains(seconds) else {
             throw .badField(
-                name, text, expected: "a number of seconds from \(range.lowerBound)s to \(range.upperBound)s, such as 3600s")
+                name, text, expected: "a duration in seconds (\(range.lowerBound)s to \(range.upperBound)s), such as 3600s")
         }
         return seconds
     }

@@ -22,7 +22,9 @@ extension PoolAPI {
         var (name, isForEver) = ("index.html", false)
         if path.hasPrefix(Self.assets) { (name, isForEver) = Self.asset(path.dropFirst(Self.assets.count), of: pages) }
         guard let file = pages.file(at: name) else {
-            throw APIRefusal(.notFound, cause: "The web UI has no file \(APIRefusal.shown(name)).", cure: "Load the page again.")
+            throw APIRefusal(
+                .notFound, cause: "The web UI has no file \(APIRefusal.shown(name)).",
+                cure: "Your page may be from another version of ovm. Reload the page.")
         }
         let isCompressed = AnswerCompression.acceptsGzip(request.headers["accept-encoding"] ?? "")
         let whole = Self.reply(file, isForEver: isForEver, isCompressed: isCompressed)

@@ -131,8 +131,8 @@ struct AccountCommand: AsyncParsableCommand {
                 If you name someone else's account, the command prints the new token. \
                 With --pool-file, the command writes the token to a new pool file instead.
 
-                You can also replace your own token. The command then saves the new token in your pool file. But if you logged in with \
-                `ovm login`, the command prints the new token and logs you out.
+                Without a name, the command replaces your own token. If your pool file contains a token, the new token is saved there. If \
+                you logged in with `ovm login` instead, the command prints the new token and logs you out.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

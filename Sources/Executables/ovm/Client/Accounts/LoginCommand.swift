@@ -43,7 +43,7 @@ struct LoginCommand: AsyncParsableCommand {
         }
         guard serverKey == nil || server != nil else { throw ValidationError("--server-key needs --server.") }
         guard let server, Self.address(server) == nil else { return }
-        throw ValidationError("\(server) is not an address. Enter HOST or HOST:PORT.")
+        throw ValidationError("\(server) is not a valid value for --server. Enter only HOST or HOST:PORT, such as xen1:4443.")
     }
 
     func run() async throws {
@@ -161,7 +161,7 @@ struct LogoutCommand: AsyncParsableCommand {
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
             if rest.hasCredential {
-                Console.note("However, \(store.path) also contains a token or certificate. Your next commands will use that credential.\n")
+                Console.note("You still have access to the pool, because \(store.path) contains a token or certificate.\n")
             }
         }
     }

@@ -14,7 +14,7 @@ struct EventCommand: AsyncParsableCommand {
                 By default, the command shows the last 50 events. To start at a certain time, use --from.
 
                 To continue a list, use --since with the last number in the column INDEX. For example, `--since 4711` shows the events \
-                after 4711. In JSON output, the field `through` has the number to pass to --since.
+                after 4711. In JSON output, use the value of the field `through` for --since.
 
                   ovm event ls
                   ovm event ls --limit 200
@@ -49,8 +49,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. The pool has deleted old tag changes, so the list has tag changes only after event \
-                        \(index).\n
+                        This list is incomplete. Changes to tags up to event \(index) are missing, because the pool no longer stores them.\n
                         """
                     )
                 }

@@ -74,7 +74,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             isSized || preferred != nil || addRule != nil || removeRule != nil || !start.isEmpty || !configured.isEmpty
         if owner != nil || group != nil {
             guard !hasChanges else {
-                throw ValidationError("--owner and --group cannot be combined with other changes. Use two separate commands.")
+                throw ValidationError(
+                    "A command with --owner or --group cannot change other settings. Make the other changes in a second command.")
             }
             return
         }

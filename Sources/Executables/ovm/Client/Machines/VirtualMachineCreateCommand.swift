@@ -115,7 +115,8 @@ struct MachinePartsArguments: ParsableArguments {
             discussion:
                 """
                 With --template, the sizes apply to the copies of the template's disks, starting with the first disk. If you give more \
-                sizes than the template has disks, each extra size adds an empty disk. List the sizes before any disk names.
+                sizes than the template has disks, each extra size adds an empty disk. Put the --disk options that give a size before \
+                those that give a name.
                 """,
             valueName: "size"),
         completion: .diskNames)

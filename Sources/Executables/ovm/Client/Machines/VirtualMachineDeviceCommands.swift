@@ -18,7 +18,8 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
             discussion: """
                 Enter a disk name from `ovm disk ls`. For more control, write 'DISK,FORMAT,DEVICE,MODE'. DISK is a disk name or a path. \
                 FORMAT is the disk's format, such as `raw` or `qcow2`. DEVICE is the device name in the guest, such as `xvdb`. MODE is `r` \
-                (read-only), `w` (read and write) or `w!` (see below). You can also use any entry from the `disk` list of a vm.cfg.
+                (read-only), `w` (read and write) or `w!` (see below). You can also write the disk as you would in the `disk` list of a \
+                vm.cfg.
 
                 You can attach a disk to a running virtual machine if the machine's server can access the disk. The command rewrites the \
                 vm.cfg, which removes any comments from it.

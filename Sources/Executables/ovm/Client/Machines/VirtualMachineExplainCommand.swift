@@ -8,8 +8,8 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         commandName: "explain", abstract: "Show where a virtual machine would start, and why.",
         discussion: """
             The table shows what would stay free on each server after the start, in percent: memory, virtual CPUs, network bandwidth and \
-            local disk space. The lowest of the four is the server's score. If a server cannot run the virtual machine, the table shows \
-            the reason instead.
+            local disk space. The lowest of these four percentages is the server's score. If a server cannot run the virtual machine, the \
+            table shows the reason instead.
 
             `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). In a tie, the highest score wins.
 

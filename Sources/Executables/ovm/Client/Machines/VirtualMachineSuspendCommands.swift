@@ -7,14 +7,14 @@ struct VirtualMachineSuspendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "suspend", abstract: "Save the memory of virtual machines to disk, and stop them.",
         discussion: """
-            To let suspended virtual machines run again, use `ovm vm resume`.
-
-              ovm vm show web01    # first check where the memory will be stored
-              ovm vm suspend web01
-              ovm vm suspend 'batch-*' --no-wait
-
             The memory is saved to shared storage if there is enough space. Otherwise it is saved to the server's local disk, and the \
             command prints a warning. A virtual machine that was saved to a local disk can resume only on the same server.
+
+            To let suspended virtual machines run again, use `ovm vm resume`.
+
+              ovm vm suspend web01
+              ovm vm suspend 'batch-*' --no-wait
+              ovm vm show web01    # before a suspend: shows where the memory would go
             """)
 
     @OptionGroup var options: ClientOptions

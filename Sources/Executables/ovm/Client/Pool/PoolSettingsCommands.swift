@@ -68,9 +68,11 @@ struct PoolSetCommand: AsyncParsableCommand {
             "How long a voting server may be unreachable before it is replaced: 10s to 30d (default in a new pool: 10m).",
             valueName: "time"))
     var voterReplacement: TimeArgument?
-    @Option(help: ArgumentHelp("Allow users to attach disks from this device or folder. Repeatable.", valueName: "path"))
+    @Option(
+        help: ArgumentHelp("Allow users to attach this block device, or the files in this folder, as disks. Repeatable.", valueName: "path")
+    )
     var release: [String] = []
-    @Option(help: ArgumentHelp("Withdraw that permission for this device or folder. Repeatable.", valueName: "path"))
+    @Option(help: ArgumentHelp("Withdraw the permission that --release gave for this device or folder. Repeatable.", valueName: "path"))
     var unrelease: [String] = []
     @Flag(help: "Set the pool's time back to the real time (see above).")
     var correctTime = false
