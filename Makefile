@@ -110,11 +110,13 @@ completions: release ## Write the completion scripts to .build/completions
 	$(OVM) --generate-completion-script zsh > .build/completions/_ovm
 	$(OVM) --generate-completion-script fish > .build/completions/ovm.fish
 
-install: man completions ## Install the program, unit, manual page and completions in PREFIX=/usr/local (DESTDIR= for packagers)
+install: man completions ## Install the program, unit, manuals and completions in PREFIX=/usr/local (DESTDIR= for packagers)
 	install -D -m 755 $(OVM) $(DESTDIR)$(PREFIX)/bin/ovm
 	sed 's|^ExecStart=/usr/local/bin/|ExecStart=$(PREFIX)/bin/|' Deploy/ovm-agent.service > .build/ovm-agent.service
 	install -D -m 644 .build/ovm-agent.service $(DESTDIR)$(PREFIX)/lib/systemd/system/ovm-agent.service
 	install -D -m 644 .build/ovm.8 $(DESTDIR)$(PREFIX)/share/man/man8/ovm.8
+	install -D -m 644 MANUAL.md $(DESTDIR)$(PREFIX)/share/doc/ovm/MANUAL.md
+	install -D -m 644 Deploy/README.md $(DESTDIR)$(PREFIX)/share/doc/ovm/Deploy/README.md
 	install -D -m 644 .build/completions/ovm $(DESTDIR)$(PREFIX)/share/bash-completion/completions/ovm
 	install -D -m 644 .build/completions/_ovm $(DESTDIR)$(PREFIX)/share/zsh/site-functions/_ovm
 	install -D -m 644 .build/completions/ovm.fish $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/ovm.fish

@@ -239,6 +239,18 @@ struct CommandTests {
         #expect(tasks.matches(of: #/change-device +devices? *.*done/#).count == 4, "\(tasks)")
     }
 
+    @Test("the creation of a virtual machine warns if it fits on no server")
+    func warnsOfLargeMachine() throws {
+        let large = try ovm("vm create giant --memory 900G")
+        let small = try ovm("vm create dwarf --memory 64M")
+        _ = try output("vm rm giant")
+        _ = try output("vm rm dwarf")
+
+        #expect(large.status == 0 && large.output == "giant was created.\n", "\(large.errors)")
+        #expect(large.errors == "Warning: giant cannot start now. `ovm vm explain giant` shows why.\n")
+        #expect(small.status == 0 && small.errors.isEmpty, "\(small.errors)")
+    }
+
     @Test("tags are set, read, listed and removed")
     func tags() throws {
         try create("tagged")

@@ -87,6 +87,15 @@ struct StorageCommandTests {
         #expect(unused.contains("data2\n") && !unused.contains("data\n"), "\(unused)")
     }
 
+    @Test("a command that does not wait for its task does not claim that the work is done")
+    func doesNotClaimResults() throws {
+        let made = try output("disk create hasty --size 1G")
+        let deleted = try output("disk rm hasty --no-wait")
+
+        #expect(made.hasPrefix("Disk \"hasty\" is ready"), "\(made)")
+        #expect(deleted.contains(#/^Disk "hasty" is being deleted by task \d+\.\n$/#), "\(deleted)")
+    }
+
     @Test("a template is made from a virtual machine, and another virtual machine from the template")
     func usesTemplates() throws {
         let key = "\(scene.folder)/out-key.pub"

@@ -120,9 +120,9 @@ extension VolumeStorage {
         guard let format = PackageMember.Format(beginningWith: Array(start.prefix(try result.get()))) else { return }
         throw .other(
             """
-            The file is a disk image (\(format.rawValue)), not an ISO file. Make a disk from it with `ovm disk import`, or a template with 
-            """
-                + "`ovm template import`.")
+            The file is a disk image (\(format.rawValue)), not an ISO file. Make a disk from it with `ovm disk import`, or a template with \
+            `ovm template import`.
+            """)
     }
 
     /// The result of an earlier attempt, whose report got lost.

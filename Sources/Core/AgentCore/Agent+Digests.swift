@@ -97,7 +97,8 @@ extension Agent {
                     .error,
                     """
                     Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
-                    servers. An agent with wrong data exits and prints repair instructions there.
+                    servers. An agent that disagrees with the majority exits and prints repair instructions there. If there is no \
+                    majority, the data of the master counts.
                     """))
         }
     }

@@ -13,7 +13,7 @@ extension PoolState {
         guard accountsByToken[digest] == nil else {
             throw Refused(
                 .accountTokenTaken,
-                "By chance, the new random token is identical to an existing one. Run the command again to get another token.")
+                "The new token is identical to an existing one. Try again with a new random token.")
         }
     }
 
@@ -68,7 +68,7 @@ extension PoolState {
                 changed, .accountTokenAdded,
                 """
                 Account \(account.name) has a new token (number \(appliedIndex)). The token gives the rights of the role \
-                `\(new.scope.word)`.
+                `\(min(account.role, new.scope).word)`.
                 """,
                 entry)
         }

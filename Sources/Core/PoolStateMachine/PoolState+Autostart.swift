@@ -59,7 +59,7 @@ extension PoolState {
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The pool will start the virtual machine in a moment." }
         let absent = missing.count > 1 ? "\(missing.count) servers, including \(first), are" : "Server \(first) is"
-        return "\(absent) not connected to the pool yet. The pool waits a short time for missing servers before it starts virtual machines."
+        return "\(absent) not connected to the pool yet. The pool waits a short time for missing servers before it starts this machine."
     }
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.

@@ -152,7 +152,7 @@ extension PoolState {
             best.brokenRules.map { ". Choosing \(best.name) breaks \($0.breach(on: best.name))" }
         }
         let (share, broken) = (scores.first?.share ?? "0 %", flaws?.joined() ?? "")
-        return "Of that server's memory, CPUs, network and disk, at least \(share) will stay free\(comparison)\(broken)"
+        return "Of that server's memory, virtual CPUs and network, at least \(share) will stay free\(comparison)\(broken)"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.

@@ -118,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) cannot be used for disks, because users could attach its system files to their virtual machines. \
+                The folder \(folder) cannot be opened to all users, because they could attach its system files to their virtual machines. \
                 Choose a folder that contains only disks.
                 """
             )
@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The change was not made, because the list of disk folders for users is limited to \(PoolLimits.releasedPaths) entries. To \
-                take a folder off the list, run `ovm pool set --unrelease PATH`.
+                The change was not made, because the list of disk folders for users is limited to \(PoolLimits.releasedPaths) entries. Add \
+                fewer folders. To take a folder off the list, run `ovm pool set --unrelease PATH`.
                 """)
         }
     }

@@ -155,7 +155,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be shared with all accounts, because \(reason). To let everybody make a copy, create a template \
+                \(volume.subject) cannot be shared with all accounts, because \(reason). Instead, create a template \
                 from \(source), and approve the template.
                 """)
         }

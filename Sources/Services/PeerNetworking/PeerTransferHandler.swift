@@ -146,8 +146,8 @@ final class PeerTransferHandler: ChannelDuplexHandler {
         case .transferEnd(nil) where isSender ? finisher != nil : end == nil: conclude(.success(()))
         case .transferEnd(nil): fail("\(other) aborted the transfer before everything was sent.")
         case .transferEnd(let failure?):
-            // Only an article or a pronoun can safely lose its capital letter.
-            let isClause = failure.cause.hasPrefix("The ") || failure.cause.hasPrefix("Its ")
+            // Only an article or a pronoun can safely lose its capital letter. A sentence has at most one "because".
+            let isClause = ["The ", "Its "].contains(where: failure.cause.hasPrefix) && !failure.cause.contains("because")
             let reason = isClause ? ", because \(lower(failure.cause))" : ". \(failure.cause)"
             conclude(.failure(TransferFailure("\(other) aborted the transfer\(reason)")))
             shut(nil)

@@ -124,7 +124,7 @@ extension PoolRecover {
               A higher term means newer data. If the terms are equal, a higher index means newer data.
               To see the numbers of another server, run `ovm pool recover` there. Then cancel at its prompt by pressing Enter.
 
-            If you continue, pool "\(poolName)" will have \(recovery.server.name) as its only server.
+            If you continue, pool "\(poolName)" will have \(recovery.server.name) as its only working server.
               Changes that are stored only on the other servers (\(others)) will be lost.
               The virtual machines on those servers (\(recovery.machinesElsewhere) in total) stay Unknown until you declare the \
             servers dead.

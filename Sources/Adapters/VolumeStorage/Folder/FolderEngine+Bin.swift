@@ -14,7 +14,11 @@ extension FolderEngine {
         if let status = try folder.status(of: location.name), try bin.status(of: binned) == nil {
             guard status.isFile else {
                 throw .other(
-                    "The path \(location.path) is not a regular file. The agent deletes only regular files, so delete this path by hand.")
+                    """
+                    The path \(location.path) is not a regular file. The agent deletes only regular files, so log in to a server that sees \
+                    this path, and delete it by hand.
+                    """
+                )
             }
             try folder.move(location.name, to: binned, in: bin)
             if let moved = try bin.status(of: binned), moved.inode != status.inode {

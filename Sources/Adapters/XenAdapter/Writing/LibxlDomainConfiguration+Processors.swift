@@ -37,7 +37,7 @@ extension LibxlDomainConfiguration {
                 throw XenRefusal(
                     cause:
                         """
-                        The server has \(topology.nodes.count) CPUs, but the setting `\(key)` in the vm.cfg lists none of them.
+                        The setting `\(key)` in the vm.cfg lists none of the server's CPUs (0 to \(topology.nodes.count - 1)).
                         """,
                     cure: "Correct `\(key)` with `ovm vm edit`, or choose a server with more CPUs.")
             }

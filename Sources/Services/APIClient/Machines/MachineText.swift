@@ -91,7 +91,7 @@ package enum MachineText {
         }
         if let rules = request.addRules, !rules.isEmpty { changes.append("added to \(rules.joined(separator: ", "))") }
         if let rules = request.removeRules, !rules.isEmpty { changes.append("removed from \(rules.joined(separator: ", "))") }
-        let task = machine.task.map { " (current values; task \($0) has not finished)" } ?? ""
+        let task = machine.task.map { " (task \($0) has not finished)" } ?? ""
         return TextTable.printable("\(machine.name): \(changes.joined(separator: ", "))\(task)") + "\n"
     }
 
@@ -119,7 +119,8 @@ package enum MachineText {
     private static func automaticStart(of machine: MachineDocument) -> String {
         guard machine.autostart else { return "off" }
         let delay = Int64(machine.startDelaySeconds)
-        return "on, order \(machine.startOrder)" + (delay > 0 ? ", delays later machines by \(QuantityText.duration(seconds: delay))" : "")
+        return "on, order \(machine.startOrder)"
+            + (delay > 0 ? ", delays the next start order by \(QuantityText.duration(seconds: delay))" : "")
     }
 
     private static func words(_ image: ImageDocument) -> String {
@@ -146,8 +147,8 @@ package enum MachineText {
         guard machine.server == nil else { return nil }
         let command = machine.status == "Suspended" ? "resume" : "start"
         return """
-            \(machine.name) is not running, so it has no display yet. This command waits until the machine runs. Run `ovm vm \(command) \
-            \(machine.name)` in another terminal.
+            \(machine.name) is not running, so it has no display yet. Leave this command running. Run `ovm vm \(command) \(machine.name)` \
+            in another terminal, then connect the viewer.
             """
     }
 

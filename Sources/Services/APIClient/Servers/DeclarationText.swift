@@ -1,6 +1,6 @@
 package import APIDocuments
 
-/// The texts of the command line before and after a server was declared dead.
+/// The texts of the command line before and after a server is declared dead.
 package enum DeclarationText {
     /// The kinds of events that show the last sign of life of a server.
     package static let signsOfLife = "server-lost,server-reachable,session-blocked,session-opened,session-released"

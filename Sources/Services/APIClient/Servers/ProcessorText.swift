@@ -4,9 +4,10 @@ import APIDocuments
 enum ProcessorText {
     /// The layout: `1 socket of 8 cores of 2 threads, 1 NUMA node`.
     static func layout(of processor: ProcessorDocument) -> String {
-        let sockets = counted(processor.sockets, "socket")
-        let cores = counted(processor.coresPerSocket, "core")
-        return "\(sockets) of \(cores) of \(counted(processor.threadsPerCore, "thread")), \(counted(processor.numaNodes, "NUMA node"))"
+        let sockets = QuantityText.count(processor.sockets, "socket")
+        let cores = QuantityText.count(processor.coresPerSocket, "core")
+        let threads = QuantityText.count(processor.threadsPerCore, "thread")
+        return "\(sockets) of \(cores) of \(threads), \(QuantityText.count(processor.numaNodes, "NUMA node"))"
     }
 
     static func add(_ processor: ProcessorDocument, to list: inout PropertyList) {
@@ -23,6 +24,4 @@ enum ProcessorText {
         let lack = gap.features.isEmpty ? [] : ["the CPUs of \(gap.server) lack \(gap.features.joined(separator: ", "))"]
         return "to \(gap.server): " + (maker + lack).joined(separator: "; ")
     }
-
-    private static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 }

@@ -61,7 +61,7 @@ package enum ServerText {
     package static func warning(ofServersLeft count: Int) -> String? {
         guard count < 3 else { return nil }
         return """
-            The pool now has only \(count == 1 ? "1 server" : "\(count) servers"). If a server goes down, the pool will accept no changes. \
+            The pool now has only \(QuantityText.count(count, "server")). If a server goes down, the pool will accept no changes. \
             To add a server, run `ovm pool token create`, then run `ovm pool join` on the new server.
             """
     }
@@ -93,7 +93,7 @@ package enum ServerText {
             table.add([machine.name, machine.status, answer])
         }
         let count = QuantityText.count(server.machineCount, "virtual machine")
-        var outlook = "Other servers have room for \(server.machineCount == 1 ? "it" : "them")."
+        var outlook = "\(server.machineCount == 1 ? "It" : "Each of them") would fit on another server."
         var advice = "To move a running machine, run `ovm vm migrate NAME`."
         if let first = stuck.first?.name {
             outlook =

@@ -40,6 +40,13 @@ package enum TaskText {
         return task.status == "cancelled" ? "\(name) was cancelled." : "\(name) has ended with the status \(task.status)."
     }
 
+    /// The message after a deletion.
+    ///
+    /// - Parameter task: the task that deletes the files, if the command has not waited for it.
+    package static func sentence(ofDeleted subject: String, pending task: UInt64?) -> String {
+        task.map { "\(subject) is being deleted by task \($0)." } ?? "\(subject) was deleted."
+    }
+
     /// The message after Ctrl-C for a command that waits for these tasks.
     package static func farewell(to ids: [UInt64]) -> String {
         let numbers = ids.map(String.init)

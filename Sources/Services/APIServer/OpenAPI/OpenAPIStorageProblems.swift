@@ -25,7 +25,7 @@ extension OpenAPIProblems {
             "There is already a template named \"debian12\". Choose another name, or look at that template: `ovm template show debian12`."),
         "deleteTemplate": PoolRefusal(
             .volumeInUse,
-            "Task 12 is copying template disk \"debian12-template1\". Try again when the task has ended: `ovm task watch 12`."),
+            "Task 12 is copying template disk \"debian12-template1\". Wait for the task (`ovm task watch 12`), then try again."),
         "cloneMachine": PoolRefusal(
             .machineNameTaken,
             "There is already a virtual machine named web02. Choose another name, or look at that machine: `ovm vm show web02`."),

@@ -161,7 +161,7 @@ struct LogoutCommand: AsyncParsableCommand {
             try store.endSession()
             try console.confirm(DoneDocument(), "You are logged out.")
             if rest.hasCredential {
-                Console.note("You still have access to the pool, because \(store.path) contains a token or certificate.\n")
+                Console.note("Your next commands will use the token or certificate in \(store.path).\n")
             }
         }
     }

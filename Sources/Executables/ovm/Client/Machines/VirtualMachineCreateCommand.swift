@@ -212,7 +212,7 @@ struct NewMachine {
         }
         guard isStarting else {
             try console.confirm(result, "\(name) was created.")
-            if console.answers.isForPeople { await warnIfNoServerFits(client) }
+            if console.answers.isForPeople { await warnIfStartFails(client) }
             return
         }
         let machine = try await started(client)
@@ -222,12 +222,13 @@ struct NewMachine {
         guard machine.status != "Error" else { throw ExitCode(1) }
     }
 
-    /// Without this warning, the operator finds out only at the first start that the machine fits nowhere.
-    private func warnIfNoServerFits(_ client: PoolClient) async {
+    /// Without this warning, the operator finds out only at the first start that the machine fits on no server, or exceeds a quota.
+    private func warnIfStartFails(_ client: PoolClient) async {
         let name = made.machine.name
         do throws(ClientError) {
-            guard try await client.explain(name).chosen == nil else { return }
-            Console.note(TextTable.printable("Warning: no server can start \(name) now. `ovm vm explain \(name)` shows why.") + "\n")
+            let explanation = try await client.explain(name)
+            guard explanation.chosen == nil || explanation.obstacle != nil else { return }
+            Console.note(TextTable.printable("Warning: \(name) cannot start now. `ovm vm explain \(name)` shows why.") + "\n")
         } catch {
             // The machine exists. A failed check must not make the command look failed.
         }

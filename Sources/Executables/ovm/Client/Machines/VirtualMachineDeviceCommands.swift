@@ -148,7 +148,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, drive) = (name, drive)
-            try await DeviceChangeRun(options, reason, wait).run("The CD was ejected from", showing: .disks) { client in
+            try await DeviceChangeRun(options, reason, wait).run("The drive is now empty in", showing: .disks) { client in
                 try await client.ejectMedium(from: try await drive.find(in: name, client), of: name)
             }
         }
@@ -280,7 +280,8 @@ private struct DeviceChangeRun {
                 try console.confirm(machine, TextTable.printable("Task \(task) is changing the devices of \(machine.name)."))
             } else {
                 if let task = noted.changed.task {
-                    machine = try await client.machine(machine.name, after: try await client.finish(task), isAwaited: false)
+                    let ended = try await client.finish(task)
+                    machine = try await client.machine(machine.name, after: ended, isAwaited: false)
                 }
                 try console.confirm(machine, MachineDevices.confirmation(done, of: machine, showing: kind))
             }

@@ -159,7 +159,7 @@ struct TemplateCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let done = try await client.deleteTemplate(name)
                 try await client.settle(done, isAwaited: !wait.noWait)
-                try console.confirm(done, "Template \"\(name)\" was deleted.")
+                try console.confirm(done, TaskText.sentence(ofDeleted: "Template \"\(name)\"", pending: wait.noWait ? done.task : nil))
             }
         }
     }

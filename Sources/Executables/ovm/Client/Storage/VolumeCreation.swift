@@ -47,7 +47,9 @@ struct VolumeRemoval {
                     try await areImages
                     ? client.aboutImage { client throws(ClientError) in try await client.deleteVolume(name) } : client.deleteVolume(name)
                 try await client.settle(done, isAwaited: !wait.noWait)
-                try console.confirm(done, "\(areImages ? "ISO file" : "Disk") \"\(name)\" was deleted.")
+                try console.confirm(
+                    done,
+                    TaskText.sentence(ofDeleted: "\(areImages ? "ISO file" : "Disk") \"\(name)\"", pending: wait.noWait ? done.task : nil))
             }
         }
     }
