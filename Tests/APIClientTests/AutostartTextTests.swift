@@ -53,7 +53,7 @@ struct AutostartTextTests {
 
         #expect(waiting.contains("status             PoweredOff, waiting to start"))
         #expect(waiting.contains("not started yet    There is no room."))
-        #expect(waiting.contains("automatic start    on, order 1, next order 90s later"))
+        #expect(waiting.contains("automatic start    on, order 1, delays the next start order by 90s"))
         #expect(failed.contains("cause              It failed.") && !failed.contains { $0.hasPrefix("not started yet") })
     }
 
@@ -73,7 +73,7 @@ struct AutostartTextTests {
         machine.autostart = false
         let off = MachineText.changes(by: ChangeMachineRequest(autostart: false), of: machine)
 
-        #expect(on == "db01: automatic start on, order 1, next order 90s later\n")
+        #expect(on == "db01: automatic start on, order 1, delays the next start order by 90s\n")
         #expect(off == "db01: automatic start off\n")
     }
 }

@@ -63,7 +63,7 @@ struct DeclarationTextTests {
         dead.obstacle = "Remove it."
         let result = DeclarationText.result(Self.server(machines: (1...10).map { "web\($0)" }), dead)
 
-        #expect(result.hasPrefix("charlie is declared dead. ") && result.hasSuffix(" Remove it."))
+        #expect(result.hasPrefix("charlie was declared dead. ") && result.hasSuffix(" Remove it."))
         #expect(result.contains("web7, web8 and 2 more. ") && !result.contains("web9"))
         #expect(DeclarationText.unconfirmed(Self.server()).hasSuffix("repeat the command with `--yes charlie`."))
     }

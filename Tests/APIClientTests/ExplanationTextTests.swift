@@ -61,6 +61,16 @@ struct ExplanationTextTests {
         #expect(explanation.names.isEmpty)
     }
 
+    @Test("no server is marked as chosen for a machine that already runs")
+    func marksLaterStart() {
+        let server = ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)
+        let explanation = ExplanationDocument(machine: "web01", chosen: "beta", obstacle: "It already runs.", servers: [server])
+
+        let text = ExplanationText.text(of: explanation).text
+
+        #expect(text.contains("best for a later start") && !text.contains("chosen"), "\(text)")
+    }
+
     @Test("the reasons of the servers are listed once, one line each, before the advice")
     func reasons() {
         var problem = ProblemDocument(

@@ -27,7 +27,7 @@ struct ServerTextTests {
         let maintenance = ServerText.maintenance(of: silent).text(in: TextStyle())
 
         #expect(ServerText.properties(of: silent).text(in: TextStyle()).contains(#/to do +Start its agent./#))
-        #expect(maintenance.contains("the server is unreachable") && maintenance.contains("Start its agent."))
+        #expect(maintenance.contains("charlie is also unreachable") && maintenance.contains("Start its agent."))
         #expect(!maintenance.contains("FITS"))
     }
 

@@ -40,9 +40,9 @@ struct TaskLineTests {
     func saysCancelled() {
         #expect(
             TaskText.sentence(ofCancelled: task("running")) == """
-                Task 7, stop web01, is being cancelled. `ovm task watch 7` waits until it ends.
+                Task 7 (stop web01) is being cancelled. `ovm task watch 7` waits until it ends.
                 """)
-        #expect(TaskText.sentence(ofCancelled: task("cancelled")) == "Task 7, stop web01, is cancelled.")
+        #expect(TaskText.sentence(ofCancelled: task("cancelled")) == "Task 7 (stop web01) was cancelled.")
     }
 
     @Test("if the server dies during the task, the cause is shown at once")

@@ -142,7 +142,7 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .poweredOff && found.image == nil && scene.takeOperations().isEmpty)
-        #expect(found.cause.contains(failure ?? "has deleted the machine's saved memory"))
+        #expect(found.cause.contains(failure ?? "Its saved memory was deleted"))
     }
 
     @Test("a paused guest is not suspended")

@@ -53,7 +53,7 @@ struct CommandTests {
 
         let created = try output("account create anna --role viewer --expires 90d --pool-file \(file)")
         let again = try ovm("account create anna --role viewer --pool-file \(file)")
-        #expect(created.contains("gives access to the pool as anna (viewer)."))
+        #expect(created.contains("now has a token of account anna (role: viewer)."))
         #expect(again.status == 1 && again.errors.contains("already exists"))
         #expect(try FileManager.default.attributesOfItem(atPath: file)[.posixPermissions] as? Int == 0o600)
         #expect(try anna("vm", "ls").status == 0)
@@ -67,10 +67,10 @@ struct CommandTests {
         #expect(try scene.run("vm", "ls", "--pool", old).errors.contains("has expired or is unknown"))
 
         #expect(try output("account ls --no-headers").contains(#/anna +viewer +active/#))
-        #expect(try output("account revoke anna") == "Account anna is revoked.\n")
+        #expect(try output("account revoke anna") == "Account anna was revoked.\n")
         #expect(try anna("vm", "ls").status == 1)
         // The demonstration has a second administrator, for the web UI.
-        #expect(try output("account revoke demo") == "Account demo is revoked.\n")
+        #expect(try output("account revoke demo") == "Account demo was revoked.\n")
         let last = try ovm("account revoke admin")
         #expect(last.status == 1 && last.errors.contains("ovm account create NAME --role administrator"), "\(last.errors)")
     }
@@ -93,7 +93,7 @@ struct CommandTests {
         try create("life")
 
         #expect(try output("vm explain life").contains("life would start on alpha."))
-        #expect(try output("vm start life").contains("  alpha: free afterwards: memory"))
+        #expect(try output("vm start life").contains(#/  alpha: score [0-9.]+ ?% \(still free: memory/#))
         #expect(try output("vm ls --no-headers").contains(#/life +Running +alpha/#))
         #expect(try output("vm set life --memory 96M -o json").contains(#/"memoryMiB" ?: ?96/#))
         #expect(try output("vm pause life") == "life is Paused on alpha.\n")
@@ -134,7 +134,7 @@ struct CommandTests {
         let bare = try ovm("vm tag set worded team")
 
         #expect(early.status == 2 && early.errors.contains("Write `ovm vm ls --pool \(SharedPool.file)`."), "\(early.errors)")
-        #expect(tagged == "worded has team=night\n")
+        #expect(tagged == "worded now has the tag team=night\n")
         #expect(bare.status == 2 && bare.errors.contains("ovm vm tag set worded team VALUE"), "\(bare.errors)")
         #expect(try output("pool diff 3") == output("pool diff 3.."))
     }
@@ -152,7 +152,7 @@ struct CommandTests {
         let nothing = try ovm("vm set again")
 
         #expect(created.contains(#/automatic start +off/#), "\(created)")
-        #expect(changed == "again: automatic start on, order 0, next order 30s later\n")
+        #expect(changed == "again: automatic start on, order 0, delays the next start order by 30s\n")
         #expect(order.status == 1 && order.errors.contains("must be from 0 to 9,"), "\(order.errors)")
         #expect(word.status == 2 && nothing.status == 2 && nothing.errors.contains("ovm vm set --help"), "\(nothing.errors)")
     }
@@ -255,7 +255,7 @@ struct CommandTests {
     func tags() throws {
         try create("tagged")
 
-        #expect(try output("vm tag set tagged team/owner erp") == "tagged has team/owner=erp\n")
+        #expect(try output("vm tag set tagged team/owner erp") == "tagged now has the tag team/owner=erp\n")
         #expect(try output("vm tag get tagged team/owner") == "erp\n")
         #expect(try output("vm tag ls tagged -o name") == "team/owner\n")
         _ = try output("vm tag rm tagged team/owner")

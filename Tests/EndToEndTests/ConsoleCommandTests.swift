@@ -212,7 +212,7 @@ struct ConsoleCommandTests {
         #expect(viewer.isOneSentenceOfEach, "\(viewer.errors)")
 
         let early = try self.session(atTerminal: false, "vm", "vnc", machine)
-        try early.sees("has no display yet. Run `ovm vm start \(machine)`")
+        try early.sees("has no display yet. Leave this command running. Run `ovm vm start \(machine)`")
         try early.sees("connect a VNC viewer")
         kill(early.process.processIdentifier, SIGKILL)
         #expect(try ovm("vm", "start", machine).status == 0)
@@ -251,8 +251,8 @@ struct ConsoleCommandTests {
 
         #expect(try session.status() == 1)
         let sentence = """
-            ovm: The connection to server \(server), which runs the virtual machine, was lost. Check the server (`ovm server ls`) and \
-            the virtual machine (`ovm vm ls`). Then open the console again.
+            ovm: The connection to server \(server), which runs the virtual machine, was lost. Wait a moment, then open the console \
+            again. If that fails, check the server (`ovm server ls`) and the virtual machine (`ovm vm ls`).
             """
         #expect(session.shown.contains(sentence) && session.shown.hasSuffix(".\n"), "\(session.shown)")
     }

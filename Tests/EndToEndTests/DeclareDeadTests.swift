@@ -45,7 +45,7 @@ struct DeclareDeadTests {
             unconfirmed.errors.contains("free") && unconfirmed.errors.hasSuffix("repeat the command with `--yes charlie`.\n"),
             "\(unconfirmed)")
         #expect(other.status == 2, "\(other)")
-        #expect(declared.status == 0 && declared.output.hasPrefix("charlie is declared dead."), "\(declared)")
+        #expect(declared.status == 0 && declared.output.hasPrefix("charlie was declared dead."), "\(declared)")
         #expect(waiting.contains("PoweredOff, waiting to start") && waiting.contains("charlie was declared dead"), "\(waiting)")
         #expect(moved.status == 0, "\(moved)")
         #expect(!lost.isEmpty)

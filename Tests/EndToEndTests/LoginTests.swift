@@ -48,6 +48,6 @@ struct LoginTests {
         try FileManager.default.copyItem(atPath: pool, toPath: both)
         try #require(try ovm("login --name eva", both, input: Self.password).status == 0)
         let kept = try ovm("logout", both)
-        #expect(ended.errors.isEmpty && kept.errors.contains("also contains a token or certificate"), "\(kept)")
+        #expect(ended.errors.isEmpty && kept.errors.contains("will use the token or certificate in \(both)."), "\(kept)")
     }
 }

@@ -30,7 +30,7 @@ struct StorageCommandTests {
         _ = try output("vm delete shop2 --disks")
 
         #expect(created.hasPrefix("shop is Running on "), "\(created)")
-        #expect(cloned == "shop2 is created.\n")
+        #expect(cloned == "shop2 was created.\n")
         #expect(disks.contains(#/shop-disk1 +1 GiB +ready +main +shop\n/#) && disks.contains("shop2-disk1"), "\(disks)")
         #expect(command == "disk rm shop-disk1")
         #expect(try !output("disk ls -o name").contains("shop"))
@@ -59,7 +59,7 @@ struct StorageCommandTests {
         #expect(shown.contains("/iso/debian.iso, a CD drive"), "\(shown)")
         #expect(disk.isOneSentenceOfEach && disk.errors.contains("`ovm disk import \(file)`"), "\(disk.errors)")
         #expect(unknown.status == 1 && unknown.errors.contains("`ovm iso ls`"), "\(unknown.errors)")
-        #expect(try output("iso rm debian") == "ISO file \"debian\" is deleted.\n")
+        #expect(try output("iso rm debian") == "ISO file \"debian\" was deleted.\n")
     }
 
     @Test("a disk is created, attached by its name while the virtual machine runs, enlarged and copied")
@@ -67,7 +67,6 @@ struct StorageCommandTests {
         _ = try output("vm create worker --memory 64M --start")
 
         let created = try output("disk create data --size 1G")
-        _ = try output("vm tag set worker team=web")
         let attached = try output("vm disk attach worker data")
         let resized = try output("disk resize data --size 2G")
         let shrunk = try ovm("disk resize data --size 1G")
@@ -79,7 +78,8 @@ struct StorageCommandTests {
         let unused = try output("disk ls --unused -o name")
 
         #expect(created == "Disk \"data\" is ready (1 GiB in repository \"main\").\n")
-        #expect(attached.contains(#/xvda .*\/disks\/data.img/#) && attached.contains(#/tags +team=web/#), "\(attached)")
+        #expect(attached.hasPrefix("The disk was attached to worker. The machine now has these disks:\n"), "\(attached)")
+        #expect(attached.contains(#/xvda .*\/disks\/data.img/#), "\(attached)")
         #expect(detached.errors.contains("`ovm vm disk attach worker 'data,raw,xvda,w'`"), "\(detached.errors)")
         #expect(resized == "Disk \"data\" is ready (2 GiB in repository \"main\").\n")
         #expect(cloned.hasPrefix("Disk \"data2\" is ready (2 GiB"), "\(cloned)")
@@ -111,7 +111,7 @@ struct StorageCommandTests {
         _ = try output("template rm base")
 
         #expect(template.hasPrefix("Template \"base\" is ready."))
-        #expect(created == "copy is created.\n")
+        #expect(created == "copy was created.\n")
         #expect(disks.contains(#/copy-disk1 +2 GiB/#), "\(disks)")
         #expect(try !output("template ls -o name").contains("base"))
     }
@@ -160,7 +160,7 @@ struct StorageCommandTests {
         #expect(again.contains("0 adopted, 4 in the pool already, 1 left out."), "\(again)")
         #expect(started.status == 0, "\(started.errors)")
         #expect(configuration.contains(uuid) && configuration.contains("00:16:3e:11:22:33"), "\(configuration)")
-        #expect(configuration.contains("running_pool/12_erp/System.img") && copy == "copy5 is created.\n", "\(configuration)")
+        #expect(configuration.contains("running_pool/12_erp/System.img") && copy == "copy5 was created.\n", "\(configuration)")
     }
 
     @Test("a repository is shown with its disks, and a check finds a file that belongs to nothing")

@@ -29,7 +29,7 @@ struct WaitingTests {
 
         #expect(stop.process.terminationReason == .uncaughtSignal && ended.status == SIGINT, "\(ended)")
         #expect(ended.errors.contains("`ovm task watch \(task)`") && ended.errors.contains("`ovm task cancel \(task)`"), "\(ended.errors)")
-        #expect(cancelled.status == 0 && cancelled.output.contains("is cancelled"), "\(cancelled)")
+        #expect(cancelled.status == 0 && cancelled.output.contains("was cancelled"), "\(cancelled)")
         #expect(watched.status == 1 && watched.errors.contains("The task was cancelled before the server received it."), "\(watched)")
     }
 }

@@ -17,7 +17,7 @@ import WireFormat
             try removed.knows([agents[0]])
 
             try await eventually("nothing was refused") { !agents[0].log.endings.isEmpty }
-            #expect(agents[0].log.endings.allSatisfy { $0.contains("ID 3, but this server does not know its TLS key") })
+            #expect(agents[0].log.endings.allSatisfy { $0.contains("ID 3, but its TLS key is unknown here") })
             #expect(removed.events.events.allSatisfy { $0 == .unreachable(ServerID(1)) })
             await removed.network.close()
             try await agents[1].reaches(agents[0])
@@ -41,7 +41,7 @@ import WireFormat
                     machine: VirtualMachineID(7), name: request.name, epoch: PlacementEpoch(3), peer: ServerID(2), isLive: false,
                     bandwidth: nil, memory: Mebibytes(16)))
         }
-        try await eventually("no attempt failed") { agent.log.text.contains("ID 2, but this server does not know its TLS key") }
+        try await eventually("no attempt failed") { agent.log.text.contains("ID 2, but its TLS key is unknown here") }
 
         #expect(forger.ends.count >= 3 && forger.ends.allSatisfy { $0.frames == [] })
         #expect(agent.events.count(.connected(ServerID(2))) == 0)

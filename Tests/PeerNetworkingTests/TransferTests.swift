@@ -184,7 +184,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let receiver = await failure { try await scene.receiving.network.awaitTransfer(here) }
 
             #expect(
-                sender == "Server server2 aborted the transfer. The target server's agent was not ready to receive the machine within 0 s.")
+                sender == "Server server2 aborted the transfer, because its agent did not become ready for the migration within 0 s.")
             #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)
             #expect(await scene.receiving.awaitedTransfers == 0)
@@ -239,7 +239,8 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let second = try await scene.way(machine: 8)
             second.near.close(TransferFailure("The migration was cancelled."))
             #expect(
-                await failure { try await second.far.read() } == "Server server1 aborted the transfer. The migration was cancelled.")
+                await failure { try await second.far.read() }
+                    == "Server server1 aborted the transfer, because the migration was cancelled.")
 
             async let third = scene.receiving.network.awaitTransfer(try Scene.transfer(with: 1, machine: 9))
             let intruder = try await scene.answer(to: 1, machine: 9).end
@@ -285,7 +286,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             #expect(await reading.value != nil)
             var told: String?
             while told == nil { told = await failure { try await near.write([2]) } }
-            #expect(told == "Server server2 aborted the transfer. Its agent is stopping.")
+            #expect(told == "Server server2 aborted the transfer, because its agent is stopping.")
         }
     }
 
@@ -295,7 +296,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let (near, far) = try await scene.way()
             let (end, frame) = try await scene.answer(to: 1)
 
-            #expect(frame == .transferEnd(TransferFailure("The source server had opened a second connection for the same migration.")))
+            #expect(frame == .transferEnd(TransferFailure("The source server opened a second connection for the same migration.")))
             try await eventually("the connection stays open") { end.isClosed }
             try await near.write([5])
             #expect(try await far.read() == [5])
@@ -306,7 +307,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             try await eventually("no call") { await scene.receiving.waitingCalls == 1 }
             #expect(
                 try await scene.answer(to: 1, machine: 8).frame
-                    == .transferEnd(TransferFailure("The source server had opened a second connection for the same migration.")))
+                    == .transferEnd(TransferFailure("The source server opened a second connection for the same migration.")))
             #expect(await scene.receiving.waitingCalls == 1)
         }
     }

@@ -73,7 +73,7 @@ final class SetupTests {
         let refusal = #expect(throws: SetupError.self) { try self.setup(storageRoots: ["srv"]) }
         #expect(
             refusal?.message == """
-                srv cannot be a storage root. Set --storage-root to a plain absolute path, such as /OVS/main. \
+                srv cannot be a storage root. Set --storage-root to a path that begins with a slash. \
                 Leave out `.`, `..`, double slashes and a trailing slash.
                 """)
     }

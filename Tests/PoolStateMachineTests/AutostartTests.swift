@@ -233,8 +233,12 @@ struct AutostartTests {
 
         #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")
-        #expect(order == "This machine is waiting until the pool has tried to start the machines with start order 1.")
-        #expect(servers == "The start is delayed briefly while the pool waits for server gamma to return.")
+        #expect(order == "This machine has a later start order. The pool first tries to start the machines with start order 1.")
+        #expect(
+            servers == """
+                Server gamma is not connected to the pool yet. The pool waits a short time for missing servers before it starts this \
+                machine.
+                """)
         #expect(started == "none")
     }
 

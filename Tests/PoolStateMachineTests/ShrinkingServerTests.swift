@@ -41,7 +41,7 @@ struct ShrinkingServerTests {
 
         #expect(less.contains("400 MiB more than is available"), "\(less)")
         #expect(
-            enough.hasSuffix("machines. The server's virtual machines need 3000 MiB, so the memory shortage is over."), "\(enough)")
+            enough.hasSuffix("machines. The server is no longer short of memory."), "\(enough)")
         #expect(more.hasSuffix("of memory for virtual machines."), "\(more)")
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == .zero)
     }

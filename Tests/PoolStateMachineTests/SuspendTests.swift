@@ -132,7 +132,7 @@ struct SuspendTests {
         expectRefused(other, .staleObservation)
         #expect(removed == .done(.none) && pool.state(of: task) == .done)
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("has deleted the machine's saved memory"))
+        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("Its saved memory was deleted"))
         expectRefused(pool.removed(), .staleObservation)
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -190,7 +190,8 @@ struct SuspendTests {
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
         #expect(
             machine.cause.contains(
-                "saved memory is probably still on the shared storage /OVS, because server beta was removed from the pool"))
+                "Server beta was removed from the pool before it could delete the machine's saved memory. "
+                    + "That memory may still be in a file on the shared storage /OVS."))
         #expect(pool.scene.state.inconsistency == nil)
     }
 

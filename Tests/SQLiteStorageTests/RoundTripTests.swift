@@ -141,7 +141,7 @@ struct RoundTripTests {
 
         let outcomes = storage.perform([RaftWrite(sequence: 1, entries: [entry(1, term: 1)])])
 
-        #expect(outcomes.errors == [.cannotOpen(path: folder.database, reason: "The database was closed, because the agent is stopping.")])
+        #expect(outcomes.errors == [.cannotOpen(path: folder.database, reason: "The agent is stopping.")])
     }
 
     @Test("too many waiting writes end the storage, and the errors come in order")

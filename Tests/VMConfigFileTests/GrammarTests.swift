@@ -80,7 +80,13 @@ struct GrammarTests {
             ("a = 08", "1:5: The value \"08\" is not a valid number"),
             ("a = 0x", "1:5: The value \"0x\" is not a valid number"), ("a = 1e3", "1:5: The value \"1e3\" is not a valid number"),
             ("a = 1.5G", "1:5: The value \"1.5G\" is not a valid number. Write the number without a unit."),
-            ("a = 1web", "1:5: The value \"1web\" is not a valid number. Write only digits, without leading zeros. If you meant text,"),
+            (
+                "a = 1web",
+                """
+                1:5: The value "1web" is not a valid number. If the value is text, put it in quotes. \
+                If it is a number, write only digits, without leading zeros.
+                """
+            ),
             ("a = web.example.org", "1:5: The value web.example.org is not in quotes."),
             ("= 1", "1:1: The character \"=\" is not allowed here."),
             ("a == 1", "1:3: The key `a` is followed by \"==\"."), ("a 1", "1:3: The \"=\" after the key `a` is missing."),

@@ -73,6 +73,6 @@ struct LossTests {
 
         let error = #expect(throws: DomainConfigurationError.self) { try configuration.converted(for: .pool) }
 
-        #expect(error?.message.hasPrefix("t.cfg:1:1: The converted vm.cfg would be too large") == true)
+        #expect(error?.message.hasPrefix("t.cfg:1:1: The file would be too large after the conversion") == true)
     }
 }

@@ -145,7 +145,7 @@ struct OracleRepositoryTests {
             ),
             (
                 ["running_pool/12_web01/b.img": 5 << 20], [:], "running_pool/12_web01/b.img",
-                "The file running_pool/12_web01/b.img (5 MiB) is not used by any adopted virtual machine."
+                "The file running_pool/12_web01/b.img (5 MiB) is not used by any virtual machine that was adopted from Oracle VM."
             ),
             (
                 ["running_pool/20_a/vm.cfg": 9, "running_pool/21_a/vm.cfg": 9],

@@ -110,9 +110,9 @@ struct SettingsTests {
             ),
             (
                 "boot = 'xyz'", 2, 8,
-                "The boot order \"xyz\" is not valid. Write letters: c for disk, d for CD, n for network, a for floppy."
+                "The boot order \"xyz\" is not valid. Use only these letters: c (disk), d (CD), n (network), a (floppy)."
             ),
-            ("vif = 'bridge=b'", 2, 7, "The key `vif` should be a list. Its value is read as a list with one element."),
+            ("vif = 'bridge=b'", 2, 7, "The value of `vif` has no square brackets. ovm reads it as a list with one element."),
             ("root = 'r'; cmdline = 'c'", 2, 8, "The key `root` is ignored, because `cmdline` replaces it."),
             ("type = 'hvm'; vcpus = 129", 2, 23, "A domain of type hvm can have up to 128 virtual CPUs, not 129. Reduce the number."),
             (

@@ -109,7 +109,7 @@ struct ThinPoolTests {
         let storage = await storage(lvm)
 
         #expect(
-            await perform(storage, .receive(lvm.volume("iso"), kind: .iso, bytes: 1, nil), attempt(5)).cause?.contains("only store") == true
+            await perform(storage, .receive(lvm.volume("iso"), kind: .iso, bytes: 1, nil), attempt(5)).cause?.contains("store only") == true
         )
         for name in ["snapshot1", "web_tdata", "--yes", "a/b", "a b", ""] {
             #expect(await perform(storage, .create(lvm.volume(name), size: Mebibytes(4)), attempt(6)).cause != nil, "\(name)")

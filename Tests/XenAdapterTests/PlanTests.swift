@@ -58,7 +58,7 @@ struct PlanTests {
 
         let error = #expect(throws: XenRefusal.self) { try Scene.libxl(plan) }
 
-        #expect(error?.cause == "The setting `cpus` in the vm.cfg lists only CPUs that the server does not have (it has 4).")
+        #expect(error?.cause == "The setting `cpus` in the vm.cfg lists none of the server's CPUs (0 to 3).")
     }
 
     @Test("a paravirtualized machine needs a kernel, a bootloader or pvgrub")

@@ -155,7 +155,11 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .tooMany: "Close another console, or try again later."
         case .notAllowed: "Log in again with an account that is allowed to open this console."
         case .faulty: ""
-        case .lost: "Wait a moment, then open the console again. If that fails, check the server with `ovm server ls`."
+        case .lost:
+            """
+            Wait a moment, then open the console again. If that fails, check the server (`ovm server ls`) and the virtual machine (`ovm vm \
+            ls`).
+            """
         }
     }
 

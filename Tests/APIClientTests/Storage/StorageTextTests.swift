@@ -31,6 +31,15 @@ struct StorageTextTests {
         #expect(VolumeText.table(of: bad).text.contains("CAUSE") && VolumeText.table(of: bad).text.contains("The disk is full."))
     }
 
+    @Test("the message about an unfinished disk is a correct sentence")
+    func confirmsUnfinishedDisk() {
+        var disk = Self.volume("data")
+        disk.status = "making"
+        #expect(VolumeText.sentence(of: disk).hasPrefix("Disk \"data\" is being created ("))
+        disk.status = "resizing"
+        #expect(VolumeText.sentence(of: disk).hasPrefix("Disk \"data\" is being resized ("))
+    }
+
     @Test("the message after a change does not round the size")
     func confirmsExactSize() {
         var disk = Self.volume("data")

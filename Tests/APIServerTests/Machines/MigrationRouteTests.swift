@@ -49,7 +49,8 @@ struct MigrationRouteTests {
         let hindered = try await scene.send("GET", "/v1/vms/web01/explain").document(ExplanationDocument.self)
 
         #expect(larger.chosen == nil && larger.cure == nil)
-        #expect(hindered.cure == "A manager can take alpha out of maintenance: `ovm server maintenance off alpha`.")
+        #expect(
+            hindered.cure == "An account with the role `manager` can take alpha out of maintenance: `ovm server maintenance off alpha`.")
     }
 
     @Test("the check has the advice of the refusal, and names a suitable server if the requested one is not")
@@ -64,7 +65,8 @@ struct MigrationRouteTests {
 
         #expect(free.cure == nil)
         #expect(there.cure == "Choose another server, for example beta.")
-        #expect(hindered.cure == "A manager can take beta out of maintenance: `ovm server maintenance off beta`.")
+        #expect(
+            hindered.cure == "An account with the role `manager` can take beta out of maintenance: `ovm server maintenance off beta`.")
         #expect(refused.problem?.detail.hasSuffix("`ovm server maintenance off beta`.") == true, "\(refused.text)")
     }
 

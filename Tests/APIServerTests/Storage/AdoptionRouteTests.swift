@@ -49,7 +49,8 @@ struct AdoptionRouteTests {
                 "iso EL5-U3 new", "disk asm0 new", "template EL5 new", "vm web01 new", "file running_pool/13_lost left-out",
                 "file running_pool/13_lost/System.img left-out",
             ])
-        #expect(report.remaining == 4 && report.objects.last?.notes.first?.contains("is not used by any adopted virtual machine") == true)
+        let unused = "is not used by any virtual machine that was adopted from Oracle VM"
+        #expect(report.remaining == 4 && report.objects.last?.notes.first?.contains(unused) == true)
         #expect(await storage.scene.gateway.state.appliedIndex == index)
     }
 
