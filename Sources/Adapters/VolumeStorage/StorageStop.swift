@@ -53,7 +53,7 @@ enum SystemText {
         var buffer = [CChar](repeating: 0, count: 256)
         guard gethostname(&buffer, 255) == 0 else { return "The server that ran the task" }
         let name = String(decoding: buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        return "The host \(name)"
+        return "The server \(name)"
     }
 
     /// Returns the meaning of an `errno` value, for example "No space left on device". This function is thread-safe.

@@ -97,8 +97,8 @@ extension Agent {
                     .error,
                     """
                     Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
-                    servers. An agent that disagrees with the majority exits and prints repair instructions there. If there is no \
-                    majority, the data of the master counts.
+                    servers. The pool keeps the data that most voting servers have (in a tie, the data of the master). An agent with other \
+                    data exits and logs how you can repair its server.
                     """))
         }
     }

@@ -47,8 +47,8 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
         ofStoredSnapshot(
             advice:
                 """
-                To get a good copy, remove this server from the pool (`ovm server remove`) and join it again (`ovm pool join`). "Join a \
-                server again" in Deploy/README.md lists the steps. If this is the only server, follow "Restore a pool" instead.
+                To get a good copy, remove this server from the pool (`ovm server remove`) and join it again (`ovm pool join`). For the \
+                steps, see "Join a server again" in Deploy/README.md. If this is the only server, follow "Restore a pool" instead.
                 """
         )
     }

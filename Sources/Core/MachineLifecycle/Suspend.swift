@@ -9,7 +9,7 @@ extension VirtualMachine {
         guard placement?.formerSize == nil else {
             throw Refused(
                 .machineStateForbids,
-                "The memory or CPUs of virtual machine \(name) are being changed. \(adviceToWait), then suspend the machine.")
+                "Virtual machine \(name) cannot be suspended while its memory or CPUs are being changed. \(adviceToWait), then try again.")
         }
         var step = MachineStep(self, servers)
         step.order(.suspend(image, isWhole: false), .suspend, task, doing: "saving the guest's memory", done: "suspended")

@@ -54,7 +54,7 @@ extension PoolState {
             return "The pool will start the virtual machine in a moment."
         }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
-            return "This machine has a later start order. The pool first tries to start the machines with start order \(earlier)."
+            return "The pool first tries to start the machines with start order \(earlier). This machine comes later in the order."
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The pool will start the virtual machine in a moment." }

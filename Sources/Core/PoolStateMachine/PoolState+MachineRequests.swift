@@ -151,8 +151,8 @@ extension PoolState {
         let flaws = shown.verdicts.first.map { best in
             best.brokenRules.map { ". Choosing \(best.name) breaks \($0.breach(on: best.name))" }
         }
-        let (share, broken) = (scores.first?.share ?? "0 %", flaws?.joined() ?? "")
-        return "Of that server's memory, virtual CPUs and network, at least \(share) will stay free\(comparison)\(broken)"
+        let broken = flaws?.joined() ?? ""
+        return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken)"
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.

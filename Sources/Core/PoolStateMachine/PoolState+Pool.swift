@@ -118,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) cannot be opened to all users, because they could attach its system files to their virtual machines. \
+                You cannot allow all users to attach disks from \(folder), because that folder has system files. \
                 Choose a folder that contains only disks.
                 """
             )

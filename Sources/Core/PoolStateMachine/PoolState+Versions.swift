@@ -34,7 +34,7 @@ extension PoolState {
             throw Refused(
                 .changedMeanwhile,
                 """
-                The change was not made, because the item may have been deleted in the meantime. Check whether it still \
+                The object that you tried to change may have been deleted in the meantime. Check whether it still \
                 exists.
                 """
             )

@@ -119,10 +119,10 @@ extension PoolRecover {
         return """
             Recover the pool only if at least half of the voting servers are permanently lost.
 
-            If several servers are left, recover only on the one with the newest data.
+            If several servers are left, run the recovery only on the server with the newest data.
               The data on this server has term \(recovery.lastTerm) and index \(recovery.lastIndex) (last change: \(time)).
               A higher term means newer data. If the terms are equal, a higher index means newer data.
-              To see the numbers of another server, run `ovm pool recover` there. Then cancel at its prompt by pressing Enter.
+              To see the numbers of another server, run `ovm pool recover` there, and press Enter at the prompt. That changes nothing.
 
             If you continue, pool "\(poolName)" will have \(recovery.server.name) as its only working server.
               Changes that are stored only on the other servers (\(others)) will be lost.

@@ -31,9 +31,10 @@ struct FolderEngine: FileEngine {
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
                 """
-                The file \(root.path)/\(RepositoryMarker.name) is damaged. Run `ovm storage ls`. If \(root.path) is not listed, delete the \
-                damaged file and try again. If \(root.path) is listed, look up its UUID with `ovm storage show NAME`. Then write that UUID \
-                into the damaged file, in the form {"identity": "UUID"}.
+                The file \(root.path)/\(RepositoryMarker.name) is damaged. Check with `ovm storage ls` whether the pool already has a \
+                repository in \(root.path). If it has none, delete the damaged file and try again. If it has one, look up that \
+                repository's UUID with `ovm storage show NAME`. Then write that UUID into the damaged file, in the form {"identity": \
+                "UUID"}.
                 """)
         }
         return identity

@@ -55,7 +55,7 @@ extension XenHypervisor {
     ) throws(XenFailure) {
         try requireOwnership(of: domain, what, context)
         guard try !isSuspended(domain, what, context) else {
-            throw XenFailure(what, reason: "An earlier migration or suspend left the guest frozen, and a frozen guest cannot migrate.")
+            throw XenFailure(what, reason: "An earlier migration or suspend left the guest halted, and only a running guest can migrate.")
         }
         // Write this mark before the guest is suspended. If the agent ended in between, the guest would show as paused and nobody would
         // resume it. The mark stays after a failure: the guest may still suspend itself after libxl has stopped waiting.

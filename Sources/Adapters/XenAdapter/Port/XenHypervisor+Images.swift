@@ -99,8 +99,9 @@ extension XenHypervisor {
             throw XenFailure(
                 what,
                 reason: """
-                    The memory image \(file.path) \(cause), then resume the machine again. To discard the memory image instead, run `ovm \
-                    vm stop \(image.machineName) --force` and start the machine. The guest then loses its unsaved data.
+                    The memory image \(file.path) \(cause), then resume the machine again. To start the machine without the image, run \
+                    `ovm vm stop \(image.machineName) --force`, then `ovm vm start \(image.machineName)`. The guest then loses all data \
+                    that it had not written to its disks.
                     """)
         }
         defer { close(descriptor) }

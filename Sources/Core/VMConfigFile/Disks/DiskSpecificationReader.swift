@@ -101,7 +101,14 @@ struct DiskSpecificationReader {
         case "discard" where value == "1" || value == "0": setDiscard(value == "1")
         default:
             let isKnown = key.hasPrefix("colo-") || ["active-disk", "hidden-disk", "grant_usage"].contains(key)
-            if !isKnown { note("The disk parameter \(DisplayText.quoted(key)) is unknown. ovm ignores it, and xl may refuse it.") }
+            if !isKnown {
+                note(
+                    """
+                    The disk parameter \(DisplayText.quoted(key)) is unknown, so ovm ignores it. If you also use this file with xl, xl may \
+                    refuse it.
+                    """
+                )
+            }
             disk.others.append(DeviceParameter(key: key, value: String(value)))
         }
     }

@@ -26,7 +26,7 @@ extension PoolAPI {
         guard filter.to == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameter `to`.",
-                cure: "Omit that parameter, or ask for a list of past events with the header `Accept: application/json`.")
+                cure: "Omit that parameter. To get a list of past events instead, send the header `Accept: application/json`.")
         }
         let consistency = try Self.consistency(of: request)
         // The first events are read before the stream begins, so that missing events get 410 and do not end the stream.
@@ -98,7 +98,7 @@ extension EventListDocument {
 
     static func gone(_ since: LogIndex, firstKept first: LogIndex) -> APIRefusal {
         var refusal = APIRefusal(
-            .gone, cause: "Some events after index \(since) are no longer stored.",
+            .gone, cause: "You asked for the events since index \(since), but the oldest of them are no longer stored.",
             cure: "To get the events that are still stored, use `--since \(first.previous)` (in the API, the parameter `since`).")
         refusal.problem.firstIndex = first.number
         return refusal

@@ -63,7 +63,7 @@ struct MachineReading: Hashable, Sendable {
             throw APIRefusal(
                 .badConfiguration,
                 cause: "The name \(APIRefusal.shown(configured)) in the configuration is not valid.",
-                cure: "Write \(expectedName). Or choose the name in the command: `ovm vm create NAME -f FILE`.")
+                cure: "Write \(expectedName). Or give a valid name on the command line: `ovm vm create NAME -f FILE`.")
         }
         return name
     }

@@ -94,7 +94,7 @@ package actor ConsoleDesk: ConsoleGateway, ConsoleCallReceiver {
         }
         let found = reports.first { $0.ownership?.machine == request.machine && $0.ownership?.epoch == request.epoch }
         guard let found else {
-            throw .notRunning(cause: "The console cannot be opened, because virtual machine \(request.name) is not running on its server.")
+            throw .notRunning(cause: "The console cannot be opened, because virtual machine \(request.name) is not running.")
         }
         return found.domain
     }

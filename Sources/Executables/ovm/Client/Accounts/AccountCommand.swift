@@ -132,7 +132,7 @@ struct AccountCommand: AsyncParsableCommand {
                 With --pool-file, the command writes the token to a new pool file instead.
 
                 Without a name, the command replaces your own token. If you are logged in with `ovm login`, the command prints the new \
-                token and logs you out. If you are not logged in that way, the command saves the new token in your pool file.
+                token and logs you out. If you use a pool file without `ovm login`, the command saves the new token in that file.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

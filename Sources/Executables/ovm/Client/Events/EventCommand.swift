@@ -14,7 +14,7 @@ struct EventCommand: AsyncParsableCommand {
                 By default, the command shows the last 50 events. To start at a certain time, use --from.
 
                 To continue a list, use --since with the last number in the column INDEX. For example, `--since 4711` shows the events \
-                after 4711. In JSON output, use the value of the field `through` for --since.
+                after 4711. In JSON output, pass the value of the `through` field to --since.
 
                   ovm event ls
                   ovm event ls --limit 200

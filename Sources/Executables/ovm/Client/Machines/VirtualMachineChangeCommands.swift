@@ -12,8 +12,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
 
             To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
 
-            A virtual machine with local disks cannot migrate. To move such a machine by hand, see "Move a machine with local disks" in \
-            MANUAL.md.
+            Changing --preferred does not move local disks. To move a virtual machine with local disks to another server, see "Move a \
+            machine with local disks" in MANUAL.md.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).

@@ -23,8 +23,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create -f web01.cfg
               ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
 
-            If its server loses power, a running virtual machine is restarted automatically: when the server is back, or when an operator \
-            declares the server dead. To prevent this restart, add --autostart off.
+            When a server comes back after a power cut, or is declared dead, the pool restarts the virtual machines that were running \
+            there. To prevent that restart for the new virtual machine, add --autostart off.
             """)
 
     @OptionGroup var options: ClientOptions

@@ -11,7 +11,8 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
             local disk space. The lowest of these four percentages is the server's score. If a server cannot run the virtual machine, the \
             table shows the reason instead.
 
-            `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). In a tie, the highest score wins.
+            `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). If several servers break equally \
+            few rules, the one with the highest score wins.
 
             With -f, the command shows where a new virtual machine with that vm.cfg would start. Nothing is created.
 
