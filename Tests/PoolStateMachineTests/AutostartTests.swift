@@ -233,7 +233,7 @@ struct AutostartTests {
 
         #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")
-        #expect(order == "This machine has a later start order. The pool first tries to start the machines with start order 1.")
+        #expect(order == "The pool first tries to start the machines with start order 1. This machine comes later in the order.")
         #expect(
             servers == """
                 Server gamma is not connected to the pool yet. The pool waits a short time for missing servers before it starts this \

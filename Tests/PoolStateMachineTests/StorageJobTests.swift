@@ -163,7 +163,7 @@ struct StorageJobTests {
         pool.scene.apply(.released(server: Self.two, session: SessionNumber(1)), by: .server(Self.two))
         pool.scene.apply(.removeServer(Self.two))
 
-        #expect(try pool.task(preparation).state == .failed && pool.task(preparation).cause.contains("but was removed"))
+        #expect(try pool.task(preparation).state == .failed && pool.task(preparation).cause.contains("was removed from the pool"))
         #expect(before == [Self.one, Self.one, Self.two])
         #expect(try others.map { try job($0, in: pool).server } == [Self.one, Self.one, Self.one])
         #expect(pool.scene.state.repositories.count == 1 && pool.scene.state.inconsistency == nil)

@@ -114,13 +114,13 @@ struct LineCutter: Sendable {
         let view = buffer.readableBytesView
         guard let end = view.dropFirst(searched).firstIndex(of: UInt8(ascii: "\n")) else {
             searched = view.count
-            guard searched <= SimulatedHostLimits.lineBytes else { throw DocumentFault("a line of the data is too long") }
+            guard searched <= SimulatedHostLimits.lineBytes else { throw DocumentFault("one of the messages is too long") }
             return nil
         }
         let length = end - view.startIndex
         searched = 0
         guard length <= SimulatedHostLimits.lineBytes, let line = buffer.readSlice(length: length) else {
-            throw DocumentFault("a line of the data is too long")
+            throw DocumentFault("one of the messages is too long")
         }
         buffer.moveReaderIndex(forwardBy: 1)
         return line

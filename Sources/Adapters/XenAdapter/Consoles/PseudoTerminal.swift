@@ -21,8 +21,9 @@ package enum PseudoTerminal {
         }
         var settings = termios()
         guard tcgetattr(descriptor, &settings) == 0 else {
+            let reason = String(cString: strerror(errno))
             close(descriptor)
-            throw .lost(cause: "The domain's console \(path) is not a terminal.")
+            throw .lost(cause: "The domain's console \(path) is not available: \(reason).")
         }
         cfmakeraw(&settings)
         tcsetattr(descriptor, TCSANOW, &settings)

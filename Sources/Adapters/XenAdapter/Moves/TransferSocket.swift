@@ -19,7 +19,7 @@ package final class TransferSocket: Sendable {
     package init() throws(FileFailure) {
         var ends: [Int32] = [-1, -1]
         guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
-            throw FileFailure("create a pair of sockets", errno)
+            throw FileFailure(reason: "No socket could be created for the transfer: \(String(cString: strerror(errno))).")
         }
         (libxls, ours) = (ends[0], ends[1])
     }

@@ -132,7 +132,8 @@ struct AccountCommand: AsyncParsableCommand {
                 With --pool-file, the command writes the token to a new pool file instead.
 
                 Without a name, the command replaces your own token. If you are logged in with `ovm login`, the command prints the new \
-                token and logs you out. If you use a pool file without `ovm login`, the command saves the new token in that file.
+                token and logs you out. If your credentials come from a pool file (see --pool), the command saves the new token in that \
+                file.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

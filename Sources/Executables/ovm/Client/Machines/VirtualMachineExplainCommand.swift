@@ -37,7 +37,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         completion: .serverLists)
     var without: NameListArgument?
     @Option(
-        help: ArgumentHelp("With -f: consider only these servers.", valueName: "server,server"),
+        help: ArgumentHelp("With -f: assume that the virtual machine may start only on these servers.", valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?
     @Option(help: ArgumentHelp("With -f: assume that the virtual machine has this tag. Repeatable.", valueName: "key[=value]"))
