@@ -31,6 +31,21 @@ struct ServerTextTests {
         #expect(!maintenance.contains("FITS"))
     }
 
+    @Test("a server in maintenance is not called empty while a machine migrates to it")
+    func countsIncomingMigration() {
+        var server = Self.server(slowWrite: nil, "maintenance")
+        server.inMaintenance = true
+        server.machineCount = 1
+        server.machines = []
+        let alone = ServerText.maintenance(of: server).text(in: TextStyle())
+        server.machineCount = 2
+        server.machines = [PlacedMachineDocument(name: "web01", status: "Running", obstacle: nil)]
+        let beside = ServerText.maintenance(of: server).text(in: TextStyle())
+
+        #expect(!alone.contains("No virtual machine is left") && alone.contains("`ovm task ls`"), "\(alone)")
+        #expect(beside.contains("The table lists only 1") && beside.contains("`ovm task ls`"), "\(beside)")
+    }
+
     @Test("a server in maintenance that still has machines names the next command")
     func advisesInMaintenance() {
         func text(obstacle: String?) -> String {

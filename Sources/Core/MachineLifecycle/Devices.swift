@@ -47,8 +47,8 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) is not HVM, so its CD cannot be changed while the machine runs. Either stop the machine first (`ovm vm \
-            stop \(name)`), or detach the whole drive \(operation.device) and attach another one.
+            Virtual machine \(name) is not HVM, so its CD cannot be changed while the machine runs. Stop the machine first: `ovm vm stop \
+            \(name)`.
             """)
     }
 

@@ -117,8 +117,9 @@ extension PoolState {
             throw Refused(
                 .storageFull,
                 """
-                This request needs \(amount), but repository "\(repository.name)" has only \(space.available) available\(reserved). \
-                Delete disks or ISO files in that repository. `ovm storage ls` shows the free space of all repositories.
+                This request needs \(amount), but repository "\(repository.name)" has only \(space.available) available\(reserved). Choose \
+                a smaller size if you can, or delete disks or ISO files in that repository. `ovm storage ls` shows the free space of all \
+                repositories.
                 """)
         }
     }

@@ -74,9 +74,9 @@ package struct MachineDevices: Hashable, Sendable {
 
     /// The confirmation of a device change, and then one line for each device of this kind.
     ///
-    /// - Parameter done: the confirmation, up to the name of the virtual machine.
+    /// - Parameter done: a sentence about the change.
     package static func confirmation(_ done: String, of machine: MachineDocument, showing kind: Kind) -> String {
-        let sentence = TextTable.printable("\(done) \(machine.name).")
+        let sentence = TextTable.printable(done)
         guard let devices = MachineDevices(of: machine) else { return sentence }
         let lines = kind == .disks ? devices.disks : devices.interfaces
         guard !lines.isEmpty else { return "\(sentence) The machine now has no \(kind.rawValue)." }

@@ -77,7 +77,15 @@ package enum ServerText {
         let name = TextTable.printable(server.name)
         guard server.inMaintenance else { return TextBlocks(["\(name) is no longer in maintenance.\n"]) }
         let machines = server.machines ?? []
-        guard !machines.isEmpty else { return TextBlocks(["\(name) is in maintenance. No virtual machine is left on the server.\n"]) }
+        // The count includes incoming migrations and their leftovers, but the list does not.
+        let migrations = "`ovm task ls` shows unfinished migrations."
+        guard !machines.isEmpty else {
+            let rest =
+                server.machineCount == 0
+                ? "No virtual machine is left on the server."
+                : "A migration still uses the server, so do not switch it off yet. \(migrations)"
+            return TextBlocks(["\(name) is in maintenance. \(rest)\n"])
+        }
         let stuck = machines.filter { $0.obstacle != nil }
         if let cure = server.obstacle {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
@@ -93,13 +101,13 @@ package enum ServerText {
             table.add([machine.name, machine.status, answer])
         }
         let count = QuantityText.count(server.machineCount, "virtual machine")
-        var outlook = "\(server.machineCount == 1 ? "It" : "Each of them") would fit on another server."
+        var outlook = machines.count == 1 ? "\(machines[0].name) would fit on another server." : "Each of them would fit on another server."
         var advice = "To move a running machine, run `ovm vm migrate NAME`."
         if let first = stuck.first?.name {
-            outlook =
-                stuck.count == 1
-                ? "No other server can take \(first)." : "No other server can take \(stuck.count) of them."
+            let many = stuck.count == machines.count ? "any of them" : "\(stuck.count) of them"
+            outlook = "No other server can take \(stuck.count == 1 ? first : many)."
         }
+        if server.machineCount > machines.count { outlook = "The table lists only \(machines.count). \(outlook) \(migrations)" }
         // The check gives advice only about a running machine.
         if let running = stuck.first(where: { $0.status == "Running" }) {
             advice = "For advice, run `ovm vm migrate \(running.name) --check`."

@@ -80,7 +80,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
             if text == nil { try await parts.add(to: &request, client) }
             let made = try await client.createMachine(request)
             for warning in made.warnings {
-                let place = file.map { "\($0):\(warning.line):\(warning.column)" } ?? made.machine.name
+                let place = file.map { "\($0):\(warning.line):\(warning.column)" } ?? "Warning for \(made.machine.name)"
                 Console.note(TextTable.printable("\(place): \(warning.message)") + "\n")
             }
             try await NewMachine(made: made, isStarting: start, isAwaited: !wait.noWait, hasCD: parts.cd != nil).show(client, console)

@@ -44,7 +44,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, disk) = (name, disk)
-            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was attached to", showing: .disks) {
+            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was attached to \(name).", showing: .disks) {
                 client throws(ClientError) in
                 try await client.attach(disk, to: name)
             }
@@ -78,7 +78,7 @@ struct VirtualMachineDiskCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, disk, force) = (name, disk, force)
-            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was detached from", showing: .disks) {
+            try await DeviceChangeRun(options, reason, wait).runNoted("The disk was detached from \(name).", showing: .disks) {
                 client throws(ClientError) in
                 try await client.detach(disk, from: name, force: force)
             }
@@ -126,7 +126,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, image, drive) = (name, image, drive)
-            try await DeviceChangeRun(options, reason, wait).run("The CD was inserted into", showing: .disks) { client in
+            try await DeviceChangeRun(options, reason, wait).run("The CD was inserted into \(name).", showing: .disks) { client in
                 try await client.insert(image, into: try await drive.find(in: name, client), of: name)
             }
         }
@@ -148,7 +148,7 @@ struct VirtualMachineDriveCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, drive) = (name, drive)
-            try await DeviceChangeRun(options, reason, wait).run("The drive is now empty in", showing: .disks) { client in
+            try await DeviceChangeRun(options, reason, wait).run("The CD drive of \(name) is now empty.", showing: .disks) { client in
                 try await client.ejectMedium(from: try await drive.find(in: name, client), of: name)
             }
         }
@@ -210,7 +210,7 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, interface) = (name, interface)
-            try await DeviceChangeRun(options, reason, wait).run("The interface was attached to", showing: .interfaces) {
+            try await DeviceChangeRun(options, reason, wait).run("The interface was attached to \(name).", showing: .interfaces) {
                 client throws(ClientError) in
                 try await client.attachInterface(interface, to: name)
             }
@@ -239,7 +239,7 @@ struct VirtualMachineInterfaceCommand: AsyncParsableCommand {
 
         func run() async throws {
             let (name, interface, force) = (name, interface, force)
-            try await DeviceChangeRun(options, reason, wait).run("The interface was detached from", showing: .interfaces) {
+            try await DeviceChangeRun(options, reason, wait).run("The interface was detached from \(name).", showing: .interfaces) {
                 client throws(ClientError) in
                 try await client.detachInterface(interface, from: name, force: force)
             }
@@ -261,7 +261,7 @@ private struct DeviceChangeRun {
 
     /// Makes the change, waits for its task if there is one, and prints the devices of this kind.
     ///
-    /// - Parameter done: the confirmation, up to the name of the virtual machine.
+    /// - Parameter done: a sentence about the change.
     func run(
         _ done: String, showing kind: MachineDevices.Kind,
         _ change: @escaping @Sendable (PoolClient) async throws -> PoolClient.ChangedMachine
