@@ -49,6 +49,18 @@ struct VolumeRouteTests {
         #expect(huge.status == 409 && huge.problem?.refusal == PoolRefusalType.storageFull.rawValue)
     }
 
+    @Test("an invalid idempotency key is refused, even if the request changes nothing")
+    func checksKeyOfEmptyChange() async throws {
+        let storage = try await StorageScene()
+        _ = try await storage.make(#"{"name": "data", "sizeMiB": 100}"#)
+        _ = try await storage.scene.send("POST", "/v1/groups", #"{"name": "web"}"#)
+
+        for path in ["/v1/volumes/data", "/v1/groups/web"] {
+            #expect(try await storage.scene.send("PATCH", path, "{}").status == 200, "\(path)")
+            #expect(try await storage.scene.send("PATCH", path, "{}", headers: ["Idempotency-Key": "again"]).status == 400, "\(path)")
+        }
+    }
+
     @Test("a disk is made, cloned beside its original, resized and deleted by tasks")
     func life() async throws {
         let storage = try await StorageScene()
