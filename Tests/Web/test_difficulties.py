@@ -101,6 +101,23 @@ def test_advice_names_buttons_instead_of_commands(browser):
     assert shown == list(cases.values())
 
 
+def test_a_server_is_not_called_empty_while_a_machine_migrates_to_it(browser):
+    source = (HERE / "../../Sources/Pages/base/maintenance.js").read_text()
+    page = browser.new_page()
+    arriving, elsewhere = page.evaluate(
+        """async (source) => {
+          const { maintenanceNote } = await import("data:text/javascript," + encodeURIComponent(source));
+          const servers = ["alpha", "bravo", "charlie"].map((name, id) => ({ id, name, status: "active", isReachable: true }));
+          return ["alpha", "bravo"].map((to) => {
+            const lists = { servers, machines: [{ name: "web01", server: "charlie", migration: { to } }] };
+            return maintenanceNote(servers[0], { machinesOn: () => [], list: (kind) => lists[kind] });
+          });
+        }""", source)
+    page.close()
+    assert arriving == "web01 is migrating to alpha. Do not switch the server off yet."
+    assert elsewhere == "alpha is empty. You can switch it off now."
+
+
 def test_the_end_of_a_session_keeps_the_page(browser, pool):
     pool.run("account", "create", "bert", "--role", "viewer", "--password", text=PASSWORD + "\n")
     context = browser.new_context(ignore_https_errors=True)

@@ -6,6 +6,7 @@ import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { bandwidth, count, digits, serverStatus, size } from "../base/words.js";
+import { maintenanceNote } from "../base/maintenance.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter, useReading } from "../components/basics.js";
 import { Dialog, Field, FormDialog, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
@@ -80,22 +81,6 @@ function MaintenanceDialog({ server, view, onClose }) {
       </footer>
     <//>
   `;
-}
-
-/** Says whether a server in maintenance can be switched off now. */
-function maintenanceNote(server, view) {
-  const { name } = server;
-  const machines = view.machinesOn(name);
-  if (machines.length) {
-    const words = machines.length === 1 ? "1 machine is" : `${digits(machines.length)} machines are`;
-    return `${words} still on ${name}. Migrate or stop ${machines.length === 1 ? "it" : "them"} before you switch the server off.`;
-  }
-  const servers = view.list("servers").filter((other) => other.status !== "dead");
-  const others = servers.filter((other) => other.isReachable && other.id !== server.id);
-  if (2 * others.length <= servers.length)
-    return `${name} is empty. But too few other servers are on: without ${name}, nothing in the pool can be changed.`;
-  const isMaster = server.isMaster || view.master === name;
-  return `${name} is empty. You can switch it off now.${isMaster ? " Another server then becomes the master by itself." : ""}`;
 }
 
 function DeadDialog({ server, view, onClose }) {

@@ -1,0 +1,19 @@
+// The advice for a server in maintenance. This module imports nothing, so a test can load it alone.
+
+/** Says whether a server in maintenance can be switched off now. */
+export function maintenanceNote(server, view) {
+  const { name } = server;
+  const machines = view.machinesOn(name);
+  if (machines.length) {
+    const words = machines.length === 1 ? "1 machine is" : `${machines.length} machines are`;
+    return `${words} still on ${name}. Migrate or stop ${machines.length === 1 ? "it" : "them"} before you switch the server off.`;
+  }
+  const arriving = view.list("machines").find((machine) => machine.migration?.to === name);
+  if (arriving) return `${arriving.name} is migrating to ${name}. Do not switch the server off yet.`;
+  const servers = view.list("servers").filter((other) => other.status !== "dead");
+  const others = servers.filter((other) => other.isReachable && other.id !== server.id);
+  if (2 * others.length <= servers.length)
+    return `${name} is empty. But too few other servers are on: without ${name}, nothing in the pool can be changed.`;
+  const isMaster = server.isMaster || view.master === name;
+  return `${name} is empty. You can switch it off now.${isMaster ? " Another server then becomes the master by itself." : ""}`;
+}
