@@ -88,7 +88,7 @@ export function OwnAccount({ again, run, obstacle }) {
           <div>
             <b>${token.label || "Without a label"}</b>
             <span>
-              ${token.scope},${" "}
+              ${token.role},${" "}
               ${token.expiresAt ? html`
                 until <${Time} at=${token.expiresAt} />
               ` : (

@@ -29,6 +29,22 @@ struct AccountRouteTests {
         #expect(try await scene.send("GET", "/v1/accounts/admin/tokens", as: "vera").status != 200)
     }
 
+    @Test("a token shows the role that it really has, and so does its event")
+    func effectiveRole() async throws {
+        struct Token: Decodable {
+            let scope: String
+            let role: String
+        }
+        let scene = try await Scene()
+        let body = #"{"tokenDigest": "\#(Scene.digest("script").hexadecimal)"}"#
+
+        let token = try await scene.send("POST", "/v1/accounts/ulla/tokens", body).document(Token.self)
+        let events = try await scene.send("GET", "/v1/events").document(EventListDocument.self).events
+
+        #expect(token.scope == "administrator" && token.role == "user")
+        #expect(events.contains { $0.message.contains("new token") && $0.message.hasSuffix("the role `user`.") })
+    }
+
     @Test("several changes of an account are made by one request, and once if it is repeated")
     func changes() async throws {
         let scene = try await Scene()

@@ -5,6 +5,8 @@ package struct AccessTokenDocument: Codable, Hashable, Sendable {
     package var label: String
     /// The token never has more permissions than this role.
     package var scope: String
+    /// The role that the token has now: the lower one of its scope and the account's role.
+    package var role: String
     /// `active` or `expired`.
     package var status: String
     /// Absent if the token does not expire.
@@ -12,10 +14,11 @@ package struct AccessTokenDocument: Codable, Hashable, Sendable {
     /// Whether a login created the token.
     package var isSession: Bool
 
-    package init(number: UInt64, label: String, scope: String, status: String, expiresAt: APITime?, isSession: Bool) {
+    package init(number: UInt64, label: String, scope: String, role: String, status: String, expiresAt: APITime?, isSession: Bool) {
         self.number = number
         self.label = label
         self.scope = scope
+        self.role = role
         self.status = status
         self.expiresAt = expiresAt
         self.isSession = isSession

@@ -29,11 +29,11 @@ package enum AccountText {
 
     package static func table(of tokens: [AccessTokenDocument]) -> TextTable {
         var table = TextTable([
-            .init("NUMBER"), .init("KIND"), .init("SCOPE"), .init("STATUS", isStatus: true), .init("EXPIRES"), .init("LABEL"),
+            .init("NUMBER"), .init("KIND"), .init("ROLE"), .init("STATUS", isStatus: true), .init("EXPIRES"), .init("LABEL"),
         ])
         for token in tokens {
             table.add([
-                String(token.number), token.isSession ? "session" : "token", token.scope, token.status, expiry(token.expiresAt),
+                String(token.number), token.isSession ? "session" : "token", token.role, token.status, expiry(token.expiresAt),
                 token.label,
             ])
         }

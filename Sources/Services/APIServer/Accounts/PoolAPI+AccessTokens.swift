@@ -14,7 +14,7 @@ extension PoolAPI {
             if caller.payer != .account(account.id) { try Self.checkIsAdministrator(caller) }
             let (tokens, next) = page.cut(account.tokens) { $0.number.number }
             return AccessTokenListDocument(
-                tokens: tokens.map { AccessTokenDocument($0, at: max(state.poolTime, now)) }, next: next.map { String($0) })
+                tokens: tokens.map { AccessTokenDocument($0, of: account, at: max(state.poolTime, now)) }, next: next.map { String($0) })
         }
     }
 
@@ -36,10 +36,11 @@ extension PoolAPI {
         let list = "/v1/accounts/\(PercentText.encode(name))/tokens"
         let written = try await write(.account(try Self.account(request), .addToken(token)), for: request, body: body)
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in
-            guard let stored = try state.account(atPath: name).tokens.first(where: { $0.digest == digest }) else {
+            let account = try state.account(atPath: name)
+            guard let stored = account.tokens.first(where: { $0.digest == digest }) else {
                 throw .notFound("token", label, list: "GET \(list)")
             }
-            return AccessTokenDocument(stored, at: max(state.poolTime, now))
+            return AccessTokenDocument(stored, of: account, at: max(state.poolTime, now))
         }
         return reply(read.document, read, status: 201, headers: [APIReply.Header("Location", "\(list)/\(read.document.number)")])
     }
@@ -56,9 +57,9 @@ extension PoolAPI {
 }
 
 extension AccessTokenDocument {
-    init(_ token: AccountToken, at time: PoolTime) {
+    init(_ token: AccountToken, of account: Account, at time: PoolTime) {
         self.init(
-            number: token.number.number, label: token.label, scope: token.scope.word,
+            number: token.number.number, label: token.label, scope: token.scope.word, role: account.role(with: token).word,
             status: (token.hasExpired(at: time) ? AccountStatusWord.expired : .active).rawValue,
             expiresAt: token.expiresAt.map { APITime($0) }, isSession: token.isSession)
     }

@@ -42,10 +42,15 @@ extension OpenAPIDocument {
             "SetPassword", "A new password of 10 to 256 characters. `oldPassword`: only for the caller's own account, if it has one.",
             [Property("password", .form(.newPassword)), .optional("oldPassword", .form(.password))]),
         OpenAPIObject(
-            "AccessToken", "A bearer token of an account, without its text. `isSession`: whether a login created it.",
+            "AccessToken",
+            """
+            A bearer token of an account, without its text. `scope`: the highest role that the token can have. `role`: the role that the \
+            token has now, which is never higher than the account's role. `isSession`: whether a login created the token.
+            """,
             [
                 Property("number", .integer), Property("label", .text), Property("scope", .form(.operatorRole)),
-                Property("status", .form(.accountStatus)), .optional("expiresAt", .time), Property("isSession", .boolean),
+                Property("role", .form(.operatorRole)), Property("status", .form(.accountStatus)),
+                .optional("expiresAt", .time), Property("isSession", .boolean),
             ]),
         OpenAPIObject(
             "AccessTokenList", "The tokens of an account, oldest first.",

@@ -42,7 +42,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
         @Argument(help: "The account's name (default: your own account).", completion: .accountNames) var account: String?
-        @Option(help: "The token's role (default: the account's role).") var scope: AccountRole?
+        @Option(help: "Limit the token to this role (default: the account's role).") var scope: AccountRole?
         @Option(help: ArgumentHelp("A note about the token, at most 64 characters.", valueName: "text")) var label: String?
         @Option(help: ArgumentHelp("The token's lifetime, such as 90d (default: no limit).", valueName: "time"))
         var expires: TimeArgument?
