@@ -3,6 +3,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -37,6 +38,15 @@ class Pool:
     def signal(self, number, *names):
         for name in names:
             os.kill(self.servers[name]["pid"], number)
+
+    def control(self, name, control):
+        """Sends a `SimulatedHostControl` to the simulated Xen host of a server."""
+        with socket.socket(socket.AF_UNIX) as link:
+            link.settimeout(15)
+            link.connect(f"{self.folder}/{name}/simulated.sock")
+            link.sendall(json.dumps({"id": 1, "call": {"control": {"_0": control}}}).encode() + b"\n")
+            with link.makefile() as answers:
+                assert any("controlled" in line for line in answers), "the simulated host did not answer"
 
     def start(self, name):
         """Starts the agent of a server again after its end."""

@@ -1,4 +1,5 @@
 """The moments in which something is wrong: the pages say so, keep what they know, and go on by themselves."""
+import json
 import signal
 
 import pytest
@@ -101,21 +102,34 @@ def test_advice_names_buttons_instead_of_commands(browser):
     assert shown == list(cases.values())
 
 
-def test_a_server_is_not_called_empty_while_a_machine_migrates_to_it(browser):
-    source = (HERE / "../../Sources/Pages/base/maintenance.js").read_text()
-    page = browser.new_page()
-    arriving, elsewhere = page.evaluate(
-        """async (source) => {
-          const { maintenanceNote } = await import("data:text/javascript," + encodeURIComponent(source));
-          const servers = ["alpha", "bravo", "charlie"].map((name, id) => ({ id, name, status: "active", isReachable: true }));
-          return ["alpha", "bravo"].map((to) => {
-            const lists = { servers, machines: [{ name: "web01", server: "charlie", migration: { to } }] };
-            return maintenanceNote(servers[0], { machinesOn: () => [], list: (kind) => lists[kind] });
-          });
-        }""", source)
-    page.close()
-    assert arriving == "web01 is migrating to alpha. Do not switch the server off yet."
-    assert elsewhere == "alpha is empty. You can switch it off now."
+def test_a_server_is_not_called_empty_while_a_machine_migrates_to_it(tab, pool):
+    pool.run("vm", "create", "traveller", "--memory", "64M", "--start")
+    source = json.loads(pool.run("vm", "show", "traveller", "-o", "json"))["server"]
+    target = next(name for name in pool.servers if name != source)
+    residents = pool.run("vm", "ls", "--server", target, "-o", "name").split()
+    for name in residents:
+        pool.run("vm", "migrate", name, "--to", source)
+    pool.control(source, {"inject": {"_0": "send", "_1": {"hangs": {}}}})
+    try:
+        pool.run("vm", "migrate", "traveller", "--to", target, "--no-wait")
+        screen = tab()
+        page = screen.open(f"servers/{target}")
+        page.get_by_role("button", name="Maintenance").click()
+        dialog = page.get_by_role("dialog")
+        expect(dialog).to_contain_text(f"traveller is migrating to {target}")
+        expect(dialog).not_to_contain_text("No machine is on this server")
+        dialog.get_by_role("button", name="Only begin").click()
+        expect(page.get_by_text("Do not switch the server off yet")).to_be_visible()
+        pool.run("task", "cancel", str(json.loads(pool.run("vm", "show", "traveller", "-o", "json"))["task"]))
+        expect(page.get_by_text(f"{target} is empty. You can switch it off now.")).to_be_visible()
+        screen.check()
+    finally:
+        pool.control(source, {"release": {}})
+        pool.run("server", "maintenance", "off", target, isChecked=False)
+    for name in residents:
+        pool.run("vm", "migrate", name, "--to", target)
+    pool.run("vm", "stop", "traveller", "--force")
+    pool.run("vm", "delete", "traveller", "--yes")
 
 
 def test_the_end_of_a_session_keeps_the_page(browser, pool):

@@ -1,4 +1,10 @@
-// The advice for a server in maintenance. This module imports nothing, so a test can load it alone.
+// The advice for a server in maintenance.
+
+/** Says which machine is migrating to a server. Returns nothing if no machine is. */
+export function arrivalNote({ name }, view) {
+  const arriving = view.list("machines").find((machine) => machine.migration?.to === name);
+  return arriving && `${arriving.name} is migrating to ${name}.`;
+}
 
 /** Says whether a server in maintenance can be switched off now. */
 export function maintenanceNote(server, view) {
@@ -8,8 +14,8 @@ export function maintenanceNote(server, view) {
     const words = machines.length === 1 ? "1 machine is" : `${machines.length} machines are`;
     return `${words} still on ${name}. Migrate or stop ${machines.length === 1 ? "it" : "them"} before you switch the server off.`;
   }
-  const arriving = view.list("machines").find((machine) => machine.migration?.to === name);
-  if (arriving) return `${arriving.name} is migrating to ${name}. Do not switch the server off yet.`;
+  const arrival = arrivalNote(server, view);
+  if (arrival) return `${arrival} Do not switch the server off yet.`;
   const servers = view.list("servers").filter((other) => other.status !== "dead");
   const others = servers.filter((other) => other.isReachable && other.id !== server.id);
   if (2 * others.length <= servers.length)

@@ -6,7 +6,7 @@ import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { bandwidth, count, digits, serverStatus, size } from "../base/words.js";
-import { maintenanceNote } from "../base/maintenance.js";
+import { arrivalNote, maintenanceNote } from "../base/maintenance.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter, useReading } from "../components/basics.js";
 import { Dialog, Field, FormDialog, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
@@ -28,6 +28,7 @@ function MaintenanceDialog({ server, view, onClose }) {
     (entry) => !entry.obstacle && allows(view.named("machines", entry.name) ?? { operations: [] }, "migrate"),
   );
   const staying = placed.filter((entry) => !leaving.includes(entry));
+  const arrival = arrivalNote(server, view);
   const begin = async (withMigration) => {
     try {
       await request("PUT", `/servers/${part(server.name)}/maintenance`);
@@ -66,7 +67,8 @@ function MaintenanceDialog({ server, view, onClose }) {
             `)}
           </ul>
         `}
-        ${value && !placed.length && html`<p class="note">No machine is on this server.</p>`}
+        ${arrival && html`<p class="note">${arrival} The maintenance does not stop this migration.</p>`}
+        ${value && !placed.length && !arrival && html`<p class="note">No machine is on this server.</p>`}
       </div>
       <footer>
         <${Button} onClick=${onClose}>Cancel<//>
