@@ -91,8 +91,16 @@ struct StorageCommandTests {
     func doesNotClaimResults() throws {
         let made = try output("disk create hasty --size 1G")
         let deleted = try output("disk rm hasty --no-wait")
+        _ = try output("disk create eager --size 1G")
+        _ = try output("disk create growing --size 1G")
+        _ = try output("vm create impatient --memory 64M --start")
+        let resized = try output("disk resize growing --size 3G --no-wait")
+        let attached = try ovm("vm disk attach impatient eager --no-wait")
 
         #expect(made.hasPrefix("Disk \"hasty\" is ready"), "\(made)")
+        // The task can end before the command reads the disk.
+        #expect(resized.contains(#/being enlarged to 3 GiB by task \d+\.|is ready \(3 GiB/#), "\(resized)")
+        #expect(attached.errors.contains("the disk \"eager\" will be xvda"), "\(attached.errors)")
         #expect(deleted.contains(#/^Disk "hasty" is being deleted by task \d+\.\n$/#), "\(deleted)")
     }
 

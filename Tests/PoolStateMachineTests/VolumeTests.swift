@@ -207,10 +207,15 @@ struct VolumeTests {
         guard case .done(.machine(let machine)) = pool.scene.apply(.createMachine(web)) else { return #expect(Bool(false)) }
 
         let used = pool.scene.apply(.volume(data, .delete))
+        let shop = try StorageScene.machine("shop", disks: [MachineDisk("/repo/disks/data.img", .sharedWrite)])
+        guard case .done(.machine(let second)) = pool.scene.apply(.createMachine(shop)) else { return #expect(Bool(false)) }
+        let shared = pool.scene.apply(.volume(data, .delete))
         pool.scene.apply(.deleteMachine(machine))
+        pool.scene.apply(.deleteMachine(second))
 
         expectRefused(used, .volumeInUse)
         #expect(Self.message(used).contains("virtual machine web uses it"))
+        #expect(Self.message(shared).contains("2 virtual machines use it (web, shop)"))
         _ = try pool.scene.task(pool.scene.apply(.volume(data, .delete)))
     }
 

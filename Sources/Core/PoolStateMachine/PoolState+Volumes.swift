@@ -50,7 +50,10 @@ extension PoolState {
                 volume.kind == .iso
                 ? "Eject the CD: `ovm vm cd eject \(machine.name)`."
                 : "Detach the disk: `ovm vm disk detach \(machine.name) \(isLikeDevice ? "DEVICE" : name)`."
-            return ("virtual machine \(machine.name) uses it", cure)
+            let visible = users.filter(sight.sees).map(\.name)
+            guard visible.count > 1 else { return ("virtual machine \(machine.name) uses it", cure) }
+            let names = visible.prefix(4).map(\.description).joined(separator: ", ") + (visible.count > 4 ? ", ..." : "")
+            return ("\(visible.count) virtual machines use it (\(names))", "\(cure) Repeat this for each machine.")
         }
         return template(having: volume).map {
             ("template \"\($0.name)\" uses it", "Delete the whole template instead: `ovm template rm \($0.name)`.")

@@ -33,7 +33,7 @@ extension PoolClient {
                     """)
         }
         let changed = try await attachDisk("\(volume.path),raw,\(device),w", to: machine)
-        return DiskChange(changed: changed, note: "In the guest, the disk \"\(name)\" is \(device).")
+        return DiskChange(changed: changed, note: "In the guest, the disk \"\(name)\" will be \(device).")
     }
 
     /// Detaches a disk.

@@ -55,6 +55,12 @@ package enum VolumeText {
             "\(name) is \(phrase(ofStatus: disk.status)) (\(exactSize(of: disk)) in repository \"\(disk.repository)\").\(task)")
     }
 
+    /// The confirmation of a resize. The document has the old size until the task ends.
+    package static func sentence(of disk: VolumeDocument, enlargedTo mebibytes: Int) -> String {
+        guard disk.status == "resizing", let task = disk.task else { return sentence(of: disk) }
+        return TextTable.printable("Disk \"\(disk.name)\" is being enlarged to \(exactSize(mebibytes)) by task \(task).")
+    }
+
     /// The status of a volume or a template, as words after "is".
     static func phrase(ofStatus status: String) -> String {
         ["making": "being created", "resizing": "being resized", "deleting": "being deleted"][status] ?? status
@@ -67,8 +73,11 @@ package enum VolumeText {
 
     /// The size without rounding, which could hide a change that the operator has just made.
     private static func exactSize(of volume: VolumeDocument) -> String {
-        guard volume.sizeMiB > 0 else { return size(of: volume) }
-        return volume.sizeMiB.isMultiple(of: 1_024) ? "\(volume.sizeMiB / 1_024) GiB" : "\(volume.sizeMiB) MiB"
+        volume.sizeMiB > 0 ? exactSize(volume.sizeMiB) : size(of: volume)
+    }
+
+    private static func exactSize(_ mebibytes: Int) -> String {
+        mebibytes.isMultiple(of: 1_024) ? "\(mebibytes / 1_024) GiB" : "\(mebibytes) MiB"
     }
 
     private static func size(of volume: VolumeDocument) -> String {

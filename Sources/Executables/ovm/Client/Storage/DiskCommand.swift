@@ -93,7 +93,7 @@ struct DiskCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let begun = try await client.changeVolume(name, ChangeVolumeRequest(sizeMiB: size.mebibytes))
                 let disk = try await client.settled(begun, isAwaited: !wait.noWait)
-                try console.confirm(disk, VolumeText.sentence(of: disk))
+                try console.confirm(disk, VolumeText.sentence(of: disk, enlargedTo: size.mebibytes))
             }
         }
     }
