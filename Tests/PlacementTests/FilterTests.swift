@@ -200,6 +200,8 @@ struct FilterTests {
         let image = ImagePlace(server: ServerID(2), name: names[1], root: nil)
         #expect(cure(.imageNotReached(image), .stopped).hasPrefix("Start the agent on server beta"))
         #expect(cure(.runsThere).contains("Add another server to the pool"))
+        let otherProcessor = PlacementRefusal.processorDiffers(ProcessorGap(features: ["avx2"], vendor: nil), from: names[1])
+        #expect(cure(otherProcessor).contains("`ovm vm stop web`") && cure(otherProcessor).contains("`ovm vm start web`"))
     }
 
     @Test("a guest resumes only on CPUs with all features of its former CPUs; unknown features do not matter")

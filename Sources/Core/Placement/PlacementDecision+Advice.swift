@@ -123,7 +123,8 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                This difference prevents a migration, but the machine could still start on \(server) after a stop.
+                This difference prevents only a migration. You can stop the machine (`ovm vm stop \(machine)`) and start it again (`ovm vm \
+                start \(machine)`). The pool then chooses a server again.
                 """
         case .storageNotShared:
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."
