@@ -59,7 +59,7 @@ struct TextTests {
                 CPU overcommit     6 virtual CPUs per physical CPU
                 voter limit        at most 1 server
                 voter replacement  after 90m without contact
-                released storage   /OVS/a
+                user disk paths    /OVS/a
                                    /OVS/b
                 last change        index 117
 

@@ -134,7 +134,7 @@ struct CommandTests {
         let bare = try ovm("vm tag set worded team")
 
         #expect(early.status == 2 && early.errors.contains("Write `ovm vm ls --pool \(SharedPool.file)`."), "\(early.errors)")
-        #expect(tagged == "worded now has the tag team=night\n")
+        #expect(tagged == "worded now has the tag \"team=night\".\n")
         #expect(bare.status == 2 && bare.errors.contains("ovm vm tag set worded team VALUE"), "\(bare.errors)")
         #expect(try output("pool diff 3") == output("pool diff 3.."))
     }
@@ -255,7 +255,7 @@ struct CommandTests {
     func tags() throws {
         try create("tagged")
 
-        #expect(try output("vm tag set tagged team/owner erp") == "tagged now has the tag team/owner=erp\n")
+        #expect(try output("vm tag set tagged team/owner erp") == "tagged now has the tag \"team/owner=erp\".\n")
         #expect(try output("vm tag get tagged team/owner") == "erp\n")
         #expect(try output("vm tag ls tagged -o name") == "team/owner\n")
         _ = try output("vm tag rm tagged team/owner")
@@ -306,10 +306,12 @@ struct CommandTests {
         let impossible = try ovm("pool set --voter-limit 4")
         let nothing = try ovm("pool set")
         let corrected = try ovm("pool set --correct-time")
-        let released = try output("pool set --release /OVS//users/")
+        let released = try output("pool set --allow-disk-path /OVS//users/")
 
-        #expect(released.contains("released storage   /OVS/users\n"), "\(released)")
+        #expect(released.contains("user disk paths    /OVS/users\n"), "\(released)")
         #expect(try output("pool show").contains("/OVS/users"))
+        #expect(try output("pool set --release /OVS/old --unrelease /OVS/users").contains("user disk paths    /OVS/old\n"))
+        #expect(try !output("pool set --disallow-disk-path /OVS/old").contains("/OVS/"))
         #expect(former.contains(#/"overcommitRatio" ?: ?4/#) && former.contains(#/"changedAt" ?: ?[0-9]+/#), "\(former)")
         #expect(changed.contains("overcommitRatio: 6\n") && changed.contains("voterReplacementSeconds: 600\n"), "\(changed)")
         #expect(late.isOneSentenceOfEach && late.errors.contains("Check the current state"), "\(late.errors)")

@@ -58,7 +58,7 @@ struct HostAccessTests {
 
         expectRefused(outcome, .administratorNeeded)
         guard case .refused(let refusal) = outcome else { return }
-        #expect(refusal.message.contains("/OVS/running_pool/web/System.img") && refusal.message.contains("ovm pool set --release"))
+        #expect(refusal.message.contains("/OVS/running_pool/web/System.img") && refusal.message.contains("ovm pool set --allow-disk-path"))
         #expect(isDone(scene.apply(.createMachine(try PoolScene.definition(disks: [])), by: user)))
     }
 

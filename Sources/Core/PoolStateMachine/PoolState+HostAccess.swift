@@ -53,7 +53,7 @@ extension PoolState {
             cure =
                 """
                 Ask an administrator to make this change. The administrator can also give all users access to the disk's folder (`ovm pool \
-                set --release FOLDER`).
+                set --allow-disk-path FOLDER`).
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")

@@ -109,7 +109,7 @@ extension PoolState {
                 throw Refused(
                     .invalidValue,
                     """
-                    The path for `--release` or `--unrelease` is invalid. Enter an absolute path such as /OVS/users, without ".." and \
+                    The disk path is invalid. Enter an absolute path such as /OVS/users, without ".." and \
                     with at most \(PoolLimits.pathBytes) bytes.
                     """)
             }
@@ -129,8 +129,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The change was not made, because the list of disk folders for users is limited to \(PoolLimits.releasedPaths) entries. Add \
-                fewer folders. To take a folder off the list, run `ovm pool set --unrelease PATH`.
+                A pool can have at most \(PoolLimits.releasedPaths) user disk paths. Add fewer paths, or remove one first: `ovm pool set \
+                --disallow-disk-path PATH`.
                 """)
         }
     }

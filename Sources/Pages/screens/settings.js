@@ -61,7 +61,7 @@ function SettingsDialog({ settings, onClose }) {
         value=${settings.voterReplacementSeconds}
       />
       <${Field}
-        label="Released paths, one a line"
+        label="User disk paths, one on each line"
         name="released"
         rows="3"
         value=${settings.releasedPaths?.join("\n")}
@@ -178,7 +178,7 @@ export function SettingsScreen() {
               ["Virtual CPUs for each CPU", settings.overcommitRatio],
               ["Servers that vote", `at most ${settings.voterLimit}`],
               ["A silent voter is replaced after", duration(settings.voterReplacementSeconds * 1000)],
-              ["Released paths", settings.releasedPaths?.join(", ") || "None"],
+              ["User disk paths", settings.releasedPaths?.join(", ") || "None"],
               ["Pool", html`<code>${view.pool.id}</code>`],
             ]}
           />

@@ -25,7 +25,7 @@ package enum PoolText {
         list.add("CPU overcommit", "\(QuantityText.count(settings.overcommitRatio, "virtual CPU")) per physical CPU")
         list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")
         list.add("voter replacement", "after \(QuantityText.duration(seconds: settings.voterReplacementSeconds)) without contact")
-        list.add("released storage", settings.releasedPaths ?? [])
+        list.add("user disk paths", settings.releasedPaths ?? [])
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")
         return list
     }

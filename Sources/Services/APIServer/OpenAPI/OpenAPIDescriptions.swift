@@ -87,10 +87,10 @@ extension OpenAPIDocument {
         Accepts the vm.cfg in the syntax of xm and of xl. An error in it gets 422 with its line and column. `warnings` lists settings that \
         are not fully supported, and disks and MAC addresses that another virtual machine also has. The new machine is `PoweredOff`, \
         unless `start` is true. Only administrators can use settings that give access to a server. The disks of all others must be volumes \
-        that they may use, or files on released storage. Otherwise the request is refused with `administrator-needed`, and the problem \
-        names the settings. Without `configuration`, the server writes the vm.cfg. The new machine can then have copies of a template's \
-        disks, new empty disks, and an ISO file to install from. `task` creates these disks. With `start`, the machine starts as soon as \
-        they are ready.
+        that they may use, or files in the pool's `releasedPaths`. Otherwise the request is refused with `administrator-needed`, and the \
+        problem names the settings. Without `configuration`, the server writes the vm.cfg. The new machine can then have copies of a \
+        template's disks, new empty disks, and an ISO file to install from. `task` creates these disks. With `start`, the machine starts \
+        as soon as they are ready.
         """,
         "showMachine": """
         Includes the vm.cfg, the server, and the `operations` that the current status allows. `seenOn` lists unmanaged domains of the \
@@ -105,7 +105,7 @@ extension OpenAPIDocument {
         "attachDisk": """
         If the machine is powered off, only its vm.cfg changes. If it runs, its server attaches the disk, and then the vm.cfg changes. A \
         disk that the server cannot access is refused. The pool writes the vm.cfg again, in its own format. Users may attach only raw \
-        disks on released storage.
+        disks in the pool's `releasedPaths`.
         """,
         "detachDisk": """
         The guest is asked to release the disk. If it does not release the disk within 10 seconds, the task fails. With `force`, the disk \

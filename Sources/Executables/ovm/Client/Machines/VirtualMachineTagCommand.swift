@@ -63,7 +63,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
                     }
                 }
                 let tag = try await client.putTag(key, value, on: name)
-                try console.confirm(tag, "\(name) now has the tag \(tag.key)=\(tag.value)")
+                try console.confirm(tag, "\(name) now has the tag \"\(tag.key)=\(tag.value)\".")
             }
         }
     }

@@ -38,14 +38,14 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
-            By default, only administrators can attach disks from outside the pool's repositories. To let other accounts use the files in \
-            a folder as disks, add the folder with --release. For example, `--release /OVS/users` lets accounts with the role `user` or \
-            `manager` attach the files in that folder. These accounts can then read and overwrite every file in the folder, so store \
-            nothing private there.
+            By default, only administrators can attach files from outside the pool's repositories as disks. Use --allow-disk-path to open \
+            a folder to accounts with the role `user` or `manager`. These accounts can then read and overwrite every file in the folder, \
+            so store nothing private there.
 
-            To withdraw this permission, use --unrelease. Disks that are already attached stay attached.
+            Use --disallow-disk-path to withdraw this permission. Disks that are already attached stay attached.
 
-              ovm pool set --release /OVS/users --unrelease /OVS/old
+              ovm pool set --allow-disk-path /OVS/users
+              ovm pool set --disallow-disk-path /OVS/old
 
             --correct-time is for a pool whose own time (see `ovm pool status`) is ahead of the real time. In such a pool, accounts can \
             expire too early. To correct the pool's time, synchronize all server clocks, wait 30 seconds, and run the command below. If \
@@ -71,9 +71,12 @@ struct PoolSetCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("Allow users to attach this block device, or the files in this folder, as disks. Repeatable.", valueName: "path")
     )
-    var release: [String] = []
-    @Option(help: ArgumentHelp("Withdraw the permission that --release gave for this device or folder. Repeatable.", valueName: "path"))
-    var unrelease: [String] = []
+    var allowDiskPath: [String] = []
+    @Option(help: ArgumentHelp("Stop allowing users to attach disks from this device or folder. Repeatable.", valueName: "path"))
+    var disallowDiskPath: [String] = []
+    // Existing scripts use these former names of the two options above.
+    @Option(help: .private) var release: [String] = []
+    @Option(help: .private) var unrelease: [String] = []
     @Flag(help: "Set the pool's time back to the real time (see above).")
     var correctTime = false
     @Option(
@@ -84,18 +87,22 @@ struct PoolSetCommand: AsyncParsableCommand {
             """, valueName: "number"))
     var ifMatch: UInt64?
 
+    private var allowed: [String] { allowDiskPath + release }
+    private var disallowed: [String] { disallowDiskPath + unrelease }
+
     func validate() throws {
-        let hasPaths = !(release + unrelease).isEmpty
+        let hasPaths = !(allowed + disallowed).isEmpty
         guard cpuOvercommit != nil || voterLimit != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
-                "Nothing to change. Add --cpu-overcommit, --voter-limit, --voter-replacement, --release, --unrelease or --correct-time.")
+                "Nothing to change. Add an option, such as --cpu-overcommit. `ovm pool set --help` lists all options.")
         }
     }
 
     func run() async throws {
         let change = ChangeSettingsRequest(
             overcommitRatio: cpuOvercommit, voterLimit: voterLimit, voterReplacementSeconds: voterReplacement?.seconds,
-            release: release.isEmpty ? nil : release, unrelease: unrelease.isEmpty ? nil : unrelease, correctTime: correctTime ? true : nil)
+            release: allowed.isEmpty ? nil : allowed, unrelease: disallowed.isEmpty ? nil : disallowed,
+            correctTime: correctTime ? true : nil)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let settings = try await client.changeSettings(change, expected: ifMatch)
             if correctTime {
