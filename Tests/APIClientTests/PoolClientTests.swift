@@ -88,7 +88,7 @@ struct PoolClientTests {
         try await withClient { _, _ in
             .answer(status: 200, body: #"{"servers":[],"next":"a"}"#)
         } claim: { client, _ in
-            let cause = "The list /v1/servers did not end after 1000 requests."
+            let cause = "The command read 1000 pages of the list /v1/servers without reaching the last page."
             await #expect(throws: ClientError.badAnswer(cause: cause, cure: "Report this as a bug in ovm.")) {
                 try await client.servers()
             }

@@ -43,7 +43,7 @@ struct ServerTextTests {
         let beside = ServerText.maintenance(of: server).text(in: TextStyle())
 
         #expect(!alone.contains("No virtual machine is left") && alone.contains("`ovm task ls`"), "\(alone)")
-        #expect(beside.contains("The table lists only 1") && beside.contains("`ovm task ls`"), "\(beside)")
+        #expect(beside.contains("The table shows only 1 of them") && beside.contains("`ovm task ls`"), "\(beside)")
     }
 
     @Test("a server in maintenance that still has machines names the next command")

@@ -45,6 +45,15 @@ struct TaskLineTests {
         #expect(TaskText.sentence(ofCancelled: task("cancelled")) == "Task 7 (stop web01) was cancelled.")
     }
 
+    @Test("the error of a task says what became of the task, unless the cause already does")
+    func saysOutcome() {
+        func error(_ status: String, _ cause: String?) -> String { TaskText.sentence(ofUnsuccessful: task(status, cause: cause)) }
+
+        #expect(error("failed", "Server xen1 was declared dead.") == "Task 7 (stop web01) failed. Server xen1 was declared dead.")
+        #expect(error("failed", "The stop failed. Xen does not answer.") == "The stop failed. Xen does not answer.")
+        #expect(error("cancelled", nil) == "Task 7 (stop web01) was cancelled.")
+    }
+
     @Test("if the server dies during the task, the cause is shown at once")
     func showsSilence() {
         let cause = "Server alpha became unreachable during the stop."

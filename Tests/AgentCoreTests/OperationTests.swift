@@ -271,7 +271,7 @@ struct OperationTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .poweredOff && found.placement == nil)
-        #expect(found.cause == "The start was cancelled.")
+        #expect(found.cause == "The request to run the machine was cancelled.")
     }
 
     @Test("a domain that is preserved after a crash stays until an operator stops the machine")
@@ -294,7 +294,7 @@ struct OperationTests {
         _ = try scene.submit(.stopMachine(machine, force: false))
         settle(&scene)
 
-        #expect(crashed.status == .error && crashed.cause.contains("leaves the guest halted, because `on_crash`"))
+        #expect(crashed.status == .error && crashed.cause.contains("keeps the guest in memory, because `on_crash`"))
         #expect(kept == [.ended(.crash)])
         #expect(try scene.machine(machine).status == .poweredOff && scene.domains.isEmpty)
     }

@@ -204,6 +204,23 @@ struct FilterTests {
         #expect(cure(otherProcessor).contains("`ovm vm stop web`") && cure(otherProcessor).contains("`ovm vm start web`"))
     }
 
+    @Test("the reason of a choice is true also if the chosen server has fewer free resources than another")
+    func namesReasonOfChoice() throws {
+        let names = try ["alpha", "beta"].map { try #require(ServerName($0)) }
+        func reason(_ shares: Int...) -> String {
+            let verdicts = shares.enumerated().map { index, share in
+                let score = PlacementScore(memory: share, processors: share, network: share, disk: share, machines: 0)
+                return PlacementVerdict(server: ServerID(UInt64(index + 1)), name: names[index], finding: .score(score))
+            }
+            return PlacementDecision(chosen: ServerID(1), verdicts: verdicts).reasonOfChoice
+        }
+
+        #expect(reason(620_000) == "No other server is suitable")
+        #expect(reason(620_000, 480_000) == "That server has the most free resources (alpha 62 %, beta 48 %)")
+        #expect(reason(620_000, 620_000).hasPrefix("That server is one of those with the most free resources"))
+        #expect(reason(480_000, 620_000).hasPrefix("The pool skipped a server with more free resources"))
+    }
+
     @Test("a guest resumes only on CPUs with all features of its former CPUs; unknown features do not matter")
     func needsProcessor() throws {
         func facts(_ vendor: String, _ word: UInt32) throws -> ProcessorFacts {

@@ -46,7 +46,7 @@ struct RuleTests {
         #expect(
             Self.refusals(decision) == [
                 "alpha": "kept-apart: hosts web01, which must stay apart from this virtual machine (rule \"spread\")",
-                "beta": "kept-apart: hosts web02 and 2 more machines, which must stay apart from this virtual machine (rule \"spread\")",
+                "beta": "kept-apart: hosts web02 and 2 other machines, which must stay apart from this virtual machine (rule \"spread\")",
             ])
     }
 
@@ -58,9 +58,9 @@ struct RuleTests {
         #expect(
             Self.refusals(decision) == [
                 "alpha":
-                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
+                    "kept-together: is excluded, because this virtual machine must stay together with db01 on server beta (rule \"pair\")",
                 "gamma":
-                    "kept-together: is excluded by rule \"pair\", which keeps this virtual machine together with db01 on server beta",
+                    "kept-together: is excluded, because this virtual machine must stay together with db01 on server beta (rule \"pair\")",
             ])
     }
 
@@ -106,9 +106,9 @@ struct RuleTests {
         #expect(decision.verdicts.map(\.name.text) == ["gamma", "beta", "alpha"])
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
-            decision.verdicts.last?.brokenRules.map { $0.breach(on: decision.verdicts[2].name) } == [
-                "the soft rule \"pair\". By that rule, the machine should run together with db01 on server gamma",
-                "the soft rule \"spread\", because alpha hosts web01",
+            decision.verdicts.last?.brokenRules.map(\.breach) == [
+                "the soft rule \"pair\". The machine should share a server with db01, which is on gamma",
+                "the soft rule \"spread\". The machine should not share a server with web01",
             ])
     }
 
@@ -140,7 +140,7 @@ struct RuleTests {
         let verdicts = decision.naming(machines: { _ in false }, rules: { _ in false }).verdicts
         let texts = verdicts.flatMap { verdict in
             guard case .refused(let refusal) = verdict.finding else { return [""] }
-            return [refusal.message] + verdict.brokenRules.map { $0.breach(on: verdict.name) }
+            return [refusal.message] + verdict.brokenRules.map(\.breach)
         }
 
         #expect(texts.allSatisfy { !$0.isEmpty && !$0.contains("secret") })

@@ -153,7 +153,8 @@ struct AutostartTests {
         let machine = try Self.machine("web", in: scene)
         #expect(servers.count == 3 && statuses == [.poweredOff, .poweredOff, .error])
         #expect(machine.cause.hasPrefix("The automatic start failed 3 times."))
-        for words in ["alpha reported: \"Fault", "beta reported: \"Fault", "gamma reported: \"Fault", "Fault 1.", "Fault 2.", "Fault 3."] {
+        #expect(!scene.state.events.events.contains { $0.text.contains("placement rules") })
+        for words in ["Error on alpha: \"Fault", "Error on beta: \"Fault", "Error on gamma: \"Fault", "Fault 1.", "Fault 2.", "Fault 3."] {
             #expect(machine.cause.contains(words), "\(machine.cause)")
         }
         #expect(scene.state.obstacle(toStarting: machine) == machine.cause && machine.intent == .running)
@@ -233,7 +234,7 @@ struct AutostartTests {
 
         #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")
-        #expect(order == "The pool first tries to start the machines with start order 1. This machine comes later in the order.")
+        #expect(order == "This machine is waiting for its turn. The pool is still trying to start the machines with start order 1.")
         #expect(
             servers == """
                 Server gamma is not connected to the pool yet. The pool waits a short time for missing servers before it starts this \

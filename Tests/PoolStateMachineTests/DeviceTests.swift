@@ -204,7 +204,7 @@ struct DeviceTests {
     @Test(
         "a device that the server has no room for is refused with the reason; existing devices are not checked",
         arguments: [
-            (DeviceChangeKind.attachDisk, "Server alpha has no mounted storage folder that contains /elsewhere/data.img"),
+            (DeviceChangeKind.attachDisk, "Server alpha cannot use /elsewhere/data.img, because that path is outside"),
             (.attachInterface, "Server alpha has no bridge xenbr9"), (.attachInterface, "Server alpha has 999000 kb/s free"),
         ])
     func refusesWithoutRoom(kind: DeviceChangeKind, reason: String) throws {

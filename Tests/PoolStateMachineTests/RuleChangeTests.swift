@@ -26,7 +26,7 @@ struct RuleChangeTests {
         let event = try #require(scene.state.events.events.last { $0.kind == "rule-changed" })
         #expect(
             event.text
-                == "Rule \"spread\" was changed from soft to hard. The rule now also lists c. "
+                == "Rule \"spread\" was changed from soft to hard. Added to the rule: c. "
                 + "The rule keeps its virtual machines on different servers."
         )
         #expect(event.object == "spread" && event.objectKind == "rule")
@@ -108,8 +108,10 @@ struct RuleChangeTests {
         #expect(machine.changedAt == scene.state.appliedIndex)
         let texts = scene.state.events.events.suffix(3).map(\.text)
         #expect(texts[0].hasSuffix(". It was added to rule \"spread\". It was removed from rule \"near\"."))
-        #expect(texts[1] == "Rule \"spread\" now also lists c. The rule keeps its virtual machines on different servers.")
-        #expect(texts[2] == "Rule \"near\" no longer lists c. The rule tries to keep its virtual machines on the same server.")
+        #expect(texts[1] == "Rule \"spread\" was changed. Added to the rule: c. The rule keeps its virtual machines on different servers.")
+        #expect(
+            texts[2]
+                == "Rule \"near\" was changed. Removed from the rule: c. The rule tries to keep its virtual machines on the same server.")
         #expect(scene.apply(.changeMachine(machines[2], MachineChange(addedRules: [.numbered(spread)]))) == .done(.none))
         #expect(scene.state.machines[machines[2]]?.changedAt != scene.state.appliedIndex)
     }

@@ -105,7 +105,24 @@ struct RuleTests {
         try scene.start(machines[1])
 
         let placed = try #require(scene.state.events.events.last { $0.kind == "vm-placed" })
-        #expect(placed.text.hasSuffix(" Choosing alpha breaks the soft rule \"spread\", because alpha hosts a."))
+        #expect(
+            placed.text.hasSuffix(
+                """
+                 No other server is suitable. Choosing alpha breaks the soft rule "spread". The machine should not share a server with a.
+                """))
+    }
+
+    @Test("the event of a placement says whether free resources or a soft rule chose the server")
+    func namesReasonOfChoice() throws {
+        var scene = try PoolScene(servers: 2)
+        let machines = try scene.createMachines("a", "b")
+        try scene.createRule(try PoolScene.rule("pair", .affinity, .soft, machines: ["a", "b"]))
+
+        for machine in machines { try scene.start(machine) }
+
+        let texts = scene.state.events.events.filter { $0.kind == "vm-placed" }.map(\.text)
+        #expect(texts.first?.contains("on server alpha. That server is one of those with the most free resources (alpha ") == true)
+        #expect(texts.last == "Virtual machine b will start on server alpha. That server fits the placement rules best.")
     }
 
     @Test(

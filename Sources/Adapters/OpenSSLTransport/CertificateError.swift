@@ -45,8 +45,8 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
             """
         case .keyFileUnsafe(let path, let reason):
             """
-            The private key \(path) \(reason). \
-            If other users can log in to this server, also create a new key, because they may have copied this one.
+            The secret file \(path) \(reason). If other users can log in to this server, they may have copied the file. In that case, \
+            replace the key or secret in it.
             """
         case .fileFailed(let path, let operation, let errno):
             "The file \(path) cannot be used. `\(operation)` failed: \(SystemErrorText.text(of: errno)). Fix the cause, then try again."

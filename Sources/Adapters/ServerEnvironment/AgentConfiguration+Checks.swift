@@ -90,7 +90,8 @@ extension AgentConfiguration {
     static func reason(of error: any Error) -> String {
         switch error {
         case DecodingError.keyNotFound(let key, _): "the key `\(key.stringValue)` is missing"
-        case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context): "\(place(context)) has the wrong type"
+        case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context):
+            context.codingPath.isEmpty ? "it does not contain a JSON object" : "\(place(context)) has the wrong type"
         case DecodingError.dataCorrupted(let context) where !context.codingPath.isEmpty: "\(place(context)) has an unknown value"
         // The decoder does not name the key if a number is out of range.
         default: "it has a syntax error or a number out of range"
@@ -98,6 +99,6 @@ extension AgentConfiguration {
     }
 
     private static func place(_ context: DecodingError.Context) -> String {
-        context.codingPath.isEmpty ? "the file" : "`\(context.codingPath.map(\.stringValue).joined(separator: "."))`"
+        "`\(context.codingPath.map(\.stringValue).joined(separator: "."))`"
     }
 }

@@ -39,7 +39,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .nameTaken(let name, let number): "The machine's name (\(name)) is already in use by domain \(number)."
         case .uuidTaken(let uuid, let number): "The machine's UUID (\(uuid)) is already in use by domain \(number)."
         case .notEnoughMemory(let needed, let free): "The domain needs \(needed) of memory, but only \(free) are free."
-        case .noMemory: "The domain is configured with no memory."
+        case .noMemory: "The memory size of the virtual machine is 0."
         case .noProcessor: "The domain is configured with no virtual CPU."
         case .unsupportedType(let type): "The hypervisor cannot run domains of the type \(type.rawValue)."
         case .noSuchBridge(let bridge): "The bridge \(bridge) does not exist."
@@ -51,7 +51,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."
         case .aboveMaximum(let number):
-            "The request exceeds the maximum memory (`maxmem`) or the maximum number of virtual CPUs (`maxvcpus`) of domain \(number)."
+            "The new size is above the limit `maxmem` or `maxvcpus` of the virtual machine (domain \(number))."
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):

@@ -62,7 +62,7 @@ package struct SimulatedHostSettings: Hashable, Sendable {
         func name(_ keys: [any CodingKey]) -> String { keys.map { $0.intValue.map { "[\($0)]" } ?? $0.stringValue }.joined(separator: ".") }
         switch error {
         case DecodingError.typeMismatch(_, let context), DecodingError.valueNotFound(_, let context):
-            return context.codingPath.isEmpty ? "it must contain a JSON object" : "`\(name(context.codingPath))` has the wrong type"
+            return context.codingPath.isEmpty ? "it does not contain a JSON object" : "`\(name(context.codingPath))` has the wrong type"
         case DecodingError.keyNotFound(let key, let context): return "the key `\(name(context.codingPath + [key]))` is missing"
         default: return "it has a syntax error or a number out of range"
         }

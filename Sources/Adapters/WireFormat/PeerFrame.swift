@@ -67,7 +67,7 @@ package enum PeerFrameCoding {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
             throw WireError(
-                "The message contains data that this server's older version of ovm does not support. Update ovm on this server.")
+                "This server's version of ovm is too old for some data in the message. Update ovm on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

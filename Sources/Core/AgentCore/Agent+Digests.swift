@@ -97,8 +97,8 @@ extension Agent {
                     .error,
                     """
                     Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
-                    servers. The pool keeps the data that most voting servers have (in a tie, the data of the master). An agent with other \
-                    data exits and logs how you can repair its server.
+                    servers. The pool keeps the data that most voting servers have. In a tie, it keeps the master's data. If a server has \
+                    the wrong data, its agent stops. The log of that agent explains the repair.
                     """))
         }
     }

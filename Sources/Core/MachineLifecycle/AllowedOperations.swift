@@ -130,6 +130,7 @@ extension VirtualMachine {
         if operation == .rename || operation == .delete, status == .suspended {
             return "Resume it (`ovm vm resume \(name)`), stop it, then try again."
         }
+        if operation == .resetStatus, status == .suspended { return "To run the machine again, use `ovm vm resume \(name)`." }
         if let step = step(towards: operation) {
             let verb = step.rawValue
             let replaced: [MachineOperation] = step == .start ? [.reboot, .unpause, .resume] : [.start, .unpause, .resume]

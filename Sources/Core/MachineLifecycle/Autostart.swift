@@ -30,7 +30,8 @@ extension MachineStep {
         let failures = machine.awaitedStart?.failures ?? []
         guard machine.awaitedStart?.isGivenUp == true else {
             return endPlacement(
-                .off(.stopped), task: .failed, cause: PoolLimits.bounded("\(cause) The pool will retry the start automatically.")
+                .off(.stopped), task: .failed,
+                cause: PoolLimits.bounded("\(cause) The pool will automatically try to start the machine again.")
             )
         }
         if failures.allSatisfy({ $0.cause == short }) {
@@ -40,7 +41,7 @@ extension MachineStep {
         }
         // A repeated failure is listed once.
         let reasons = failures.indices.filter { !failures[..<$0].contains(failures[$0]) }
-            .map { "Server \(servers[failures[$0].server].name) reported: \"\(failures[$0].cause)\"" }
+            .map { "Error on \(servers[failures[$0].server].name): \"\(failures[$0].cause)\"" }
             .joined(separator: " ")
         endPlacement(
             .off(.failed), task: .failed, cause: PoolLimits.bounded("The automatic start failed \(failures.count) times. \(reasons)"))

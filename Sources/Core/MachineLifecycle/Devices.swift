@@ -38,7 +38,7 @@ extension VirtualMachine {
         guard let change = deviceChange else { return }
         throw Refused(
             .machineStateForbids,
-            "\(change.operation.subject) of virtual machine \(name) is being changed. \(adviceToWait), then \(request).")
+            "Virtual machine \(name) is busy with a device change (\(change.operation.device)). \(adviceToWait), then \(request).")
     }
 
     /// Xen changes the medium of emulated drives only.

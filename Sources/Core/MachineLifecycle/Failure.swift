@@ -9,9 +9,9 @@ extension VirtualMachine {
         case .start where !isReturning:
             step.machine.awaitedStart = nil
             // The server that builds the domain destroys it, and reports that.
-            step.endTask(.cancelled, cause: "The start was cancelled. The unfinished domain is being removed.")
+            step.endTask(.cancelled, cause: "The start was cancelled. The partly started machine is being stopped.")
             step.machine.placement?.order = MachineOrder(.stop(.destroy, image: nil), task: nil)
-            step.explain("The \(kind.words) was cancelled. Server \(step.server.name) is removing the unfinished domain.")
+            step.explain("The \(kind.words) was cancelled. Server \(step.server.name) is stopping the partly started machine.")
         case .migrate: step.giveUpMigration(.cancelled, cause: "The task was cancelled.")
         default:
             guard placement?.order?.isWaiting == true else {
@@ -47,7 +47,7 @@ extension VirtualMachine {
             step.endTask(.failed, cause: cause)
         case .stop, .reboot, .pause, .unpause, .suspend:
             step.endTask(.failed, cause: cause)
-            if placement?.isConfirmed == true { step.explain("The \(action.noun) failed. \(cause)") }
+            if placement?.isConfirmed == true { step.explain(failureOf: action, cause) }
         }
         return step
     }

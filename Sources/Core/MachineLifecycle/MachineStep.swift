@@ -42,6 +42,16 @@ package struct MachineStep: Sendable {
         return servers[placement.server]
     }
 
+    /// Takes a failure that has left the machine as it was. The event begins with the failure, because the status is no news.
+    mutating func explain(failureOf action: MachineAction, _ cause: String) {
+        let former = shown
+        explain("The \(action.noun) failed. \(cause)", isNoted: false)
+        guard shown != former else { return }
+        note(
+            .machineStatus,
+            "The \(action.noun) of virtual machine \(machine.name) failed. \(cause) The machine \(machine.status.predicate).")
+    }
+
     mutating func note(_ kind: PoolEventKind, _ text: String) { events.append(Event(kind: kind, text: text)) }
 
     /// Sets the cause of the present status. Notes an event if either has changed.
@@ -62,7 +72,7 @@ package struct MachineStep: Sendable {
     ///   - doing: the work of its server, after "Server xen1 is".
     ///   - done: the result, after "The virtual machine will be".
     mutating func order(_ action: MachineAction, _ kind: PoolTaskKind, _ task: TaskID, doing: String, done: String) {
-        endTask(.cancelled, cause: "A later task (\(kind.words)) replaced this task.")
+        endTask(.cancelled, cause: "Another operation (\(kind.words)) was requested before this task had finished.")
         let server = server
         machine.placement?.order = MachineOrder(action, task: task, isWaiting: !server.isHeard)
         let delay =

@@ -18,10 +18,10 @@ extension VirtualMachine {
     // MARK: The server
 
     func nextPauseStep(_ domain: DomainReport, _ attempts: Attempts) -> NextStep {
-        once(.pause(domain: domain.domain), attempts, otherwise: "The hypervisor reported success, but the guest still runs.")
+        once(.pause(domain: domain.domain), attempts, otherwise: "The hypervisor reported no error, but it did not pause the guest.")
     }
 
     func nextUnpauseStep(_ domain: DomainReport, _ attempts: Attempts) -> NextStep {
-        once(.unpause(domain: domain.domain), attempts, otherwise: "The hypervisor reported success, but the guest is still paused.")
+        once(.unpause(domain: domain.domain), attempts, otherwise: "The hypervisor reported no error, but it did not unpause the guest.")
     }
 }

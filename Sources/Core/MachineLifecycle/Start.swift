@@ -39,7 +39,7 @@ extension VirtualMachine {
         }
         guard server.isHeard else { return step }
         if former.end != nil || step.machine.placement?.order?.status != nil {
-            if wasUnknown { step.explain("Server \(server.name) is reachable again.") }
+            if wasUnknown { step.explain("The status is known again, because server \(server.name) is reachable again.") }
         } else if wasUnknown {
             let state = isPaused ? "It reports that the guest is paused." : "The virtual machine kept running."
             step.explain("Server \(server.name) is reachable again. \(state)")
@@ -96,7 +96,7 @@ extension VirtualMachine {
             // An order without a task is a cancelled start.
             return (
                 .requested,
-                task == nil ? "The start was cancelled." : MachineStopReason.requested.sentence
+                task == nil ? "The request to run the machine was cancelled." : MachineStopReason.requested.sentence
             )
         case .suspend(_, isWhole: true): return (.requested, "The guest's memory was saved.")
         default: break

@@ -42,8 +42,8 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle), because it is \(status.rawValue) and would lose its saved memory. \(advice), \
-            or discard the saved memory with a forced stop (`ovm vm stop \(name) --force`).
+            Virtual machine \(name) cannot be \(participle) while it is \(status.rawValue), because that would discard the memory that a \
+            suspend has saved. \(advice), or discard the saved memory with a forced stop (`ovm vm stop \(name) --force`).
             """)
     }
 

@@ -37,7 +37,7 @@ extension VirtualMachine {
         let file = DomainImage(image, of: id, named: name, pool: agent.pool)
         return once(
             .suspend(domain: domain.domain, to: file), attempts,
-            otherwise: "The hypervisor reported success, but the guest still runs.")
+            otherwise: "The hypervisor reported no error, but it did not suspend the guest.")
     }
 
     /// The domain is suspended for its image or for a migration, or because one of the two was given up.

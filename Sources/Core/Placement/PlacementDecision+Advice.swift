@@ -123,7 +123,7 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                This difference prevents only a migration. You can stop the machine (`ovm vm stop \(machine)`) and start it again (`ovm vm \
+                A fresh start does not have this restriction. Stop the machine (`ovm vm stop \(machine)`) and start it again (`ovm vm \
                 start \(machine)`). The pool then chooses a server again.
                 """
         case .storageNotShared:

@@ -194,7 +194,7 @@ package enum PlacementRefusal: Hashable, Sendable {
             image.root.map { "does not have the shared storage \($0), which holds the saved memory" }
                 ?? "cannot read the memory image, which is on the local disk of server \(image.name)"
         case .processorDiffers(let gap, let server): Self.words(gap, server)
-        case .runsThere: "is the machine's current server"
+        case .runsThere: "already runs the machine"
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
         case .storageNotShared(let path, let server): "cannot use the disk \(path), which is not on storage shared with server \(server)"
         case .diskElsewhere(let path, let server): "cannot use \(path), because the pool treats it as a local disk of server \(server)"
@@ -203,7 +203,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
-        case .storageNotSeen(let path): "has no mounted storage folder that contains \(path)"
+        case .storageNotSeen(let path): "cannot use \(path), because that path is outside its mounted storage folders"
         case .storageNotMounted(let root): "has not mounted the shared storage \(root)"
         case .bridgeMissing(let bridge): "has no bridge \(bridge)"
         case .brokenRule(let conflict): conflict.refusal

@@ -32,8 +32,8 @@ package enum PlacementPlanner {
             self.place = place
             switch verdict.finding {
             case .score(let score):
-                let inConflict = verdict.brokenRules.reduce(0) { $0 + $1.count }
-                numbers = (verdict.brokenRules.count, inConflict, -score.smallest, -score.sum, score.machines)
+                let conflicts = verdict.conflicts
+                numbers = (conflicts.rules, conflicts.machines, -score.smallest, -score.sum, score.machines)
             case .refused: numbers = (Int.max, 0, 0, 0, 0)
             }
         }

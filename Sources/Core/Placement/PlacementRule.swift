@@ -84,7 +84,7 @@ package struct RuleConflict: Hashable, Sendable {
                 ?? "is excluded by an anti-affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
         case .affinity:
             guard let partners else { return "is excluded by an affinity rule\(rule.map { " (\"\($0)\")" } ?? "")" }
-            return "is excluded by \(rule.map { "rule \"\($0)\"" } ?? "a rule"), which keeps this virtual machine together with \(partners)"
+            return "is excluded, because this virtual machine must stay together with \(partners) \(reason)"
         }
     }
 
@@ -92,17 +92,18 @@ package struct RuleConflict: Hashable, Sendable {
     package var cure: String? { rule.map { "To allow an exception, make the rule soft: `ovm rule set \($0) --soft`." } }
 
     /// The broken soft rule and the reason, as a text that follows "breaks".
-    package func breach(on server: ServerName) -> String {
+    package var breach: String {
         let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"
-        guard let machines, let partners else { return rule }
+        guard let machines else { return rule }
+        let place = count == 1 ? server.map { ", which is on \($0)" } ?? "" : ""
         switch kind {
-        case .antiAffinity: return "\(rule), because \(server) hosts \(machines)"
-        case .affinity: return "\(rule). By that rule, the machine should run together with \(partners)"
+        case .antiAffinity: return "\(rule). The machine should not share a server with \(machines)"
+        case .affinity: return "\(rule). The machine should share a server with \(machines)\(place)"
         }
     }
 
     /// The names of the machines. Nil if the reader may not see them.
-    private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) more machine\(count > 2 ? "s" : "")" : "\($0)" } }
+    private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) other machine\(count > 2 ? "s" : "")" : "\($0)" } }
     /// The machines, with the server if there is only one machine. Several machines may be on several servers.
     private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " on server \($0)" } ?? "" : "") } }
 }

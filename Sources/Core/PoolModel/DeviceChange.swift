@@ -40,7 +40,7 @@ package struct DeviceOperation: Hashable, Sendable {
     }
 
     /// The changed device, as the beginning of a sentence.
-    package var subject: String {
+    private var subject: String {
         switch kind {
         case .attachDisk, .detachDisk: "Disk \(device)"
         case .insertMedium, .ejectMedium: "Drive \(device)"

@@ -48,13 +48,13 @@ extension PoolState {
         }
         if let failure = awaited.failures.last {
             let server = directory[failure.server].name
-            return "The pool will retry the start. At the last attempt, server \(server) reported: \"\(failure.cause)\""
+            return "The pool will retry the start. The last attempt, on \(server), ended with this error: \"\(failure.cause)\""
         }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else {
             return "The pool will start the virtual machine in a moment."
         }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
-            return "The pool first tries to start the machines with start order \(earlier). This machine comes later in the order."
+            return "This machine is waiting for its turn. The pool is still trying to start the machines with start order \(earlier)."
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
         guard let first = missing.first, order > 0 else { return "The pool will start the virtual machine in a moment." }

@@ -142,17 +142,8 @@ extension PoolState {
     /// Describes a decision, for a text that is stored with the machine.
     func explain(_ decision: PlacementDecision, beside machine: VirtualMachine) -> String {
         let shown = shown(decision, to: sight(beside: machine))
-        let scores = shown.verdicts.prefix(4).compactMap { verdict -> (share: String, server: ServerName)? in
-            guard case .score(let score) = verdict.finding else { return nil }
-            return ("\(score.smallest / 10_000) %", verdict.name)
-        }
-        let others = scores.dropFirst().map { "\($0.share) would stay free on \($0.server)" }
-        let comparison = others.isEmpty ? "" : ". For comparison, \(Self.enumeration(others))"
-        let flaws = shown.verdicts.first.map { best in
-            best.brokenRules.map { ". Choosing \(best.name) breaks \($0.breach(on: best.name))" }
-        }
-        let broken = flaws?.joined() ?? ""
-        return "At least \(scores.first?.share ?? "0 %") of that server's resources will stay free\(comparison)\(broken)"
+        let flaws = shown.verdicts.prefix(1).flatMap { best in best.brokenRules.map { "Choosing \(best.name) breaks \($0.breach)" } }
+        return ([decision.reasonOfChoice] + flaws).joined(separator: ". ")
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.

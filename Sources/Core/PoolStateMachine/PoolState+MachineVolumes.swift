@@ -21,7 +21,7 @@ extension PoolState {
             guard volume.kind != .iso || !disk.access.isWritten else {
                 throw Refused(
                     .invalidValue,
-                    "The new \(volume.mention) is read-only, but the configuration asks for write access. Set the access mode to `ro`.")
+                    "The \(volume.mention) is read-only, but the configuration asks for write access. Set the access mode to `ro`.")
             }
             guard volume.kind == .disk || volume.kind == .iso else {
                 throw Refused(

@@ -129,7 +129,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                A pool can have at most \(PoolLimits.releasedPaths) user disk paths. Add fewer paths, or remove one first: `ovm pool set \
+                You can allow at most \(PoolLimits.releasedPaths) paths. Add fewer paths, or remove one first: `ovm pool set \
                 --disallow-disk-path PATH`.
                 """)
         }

@@ -101,7 +101,7 @@ extension PoolState {
 
     mutating func release(_ id: ServerID, _ session: SessionNumber, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let server = try self.server(id, in: session)
-        endMigrations(with: server, event: "was disconnected, because its agent was stopped", wasBooted: false, entry)
+        endMigrations(with: server, event: "aborted the migration, because its agent was stopped", wasBooted: false, entry)
         servers[id]?.isSessionOpen = false
         servers[id]?.changedAt = appliedIndex
         note(

@@ -109,7 +109,7 @@ extension PoolState {
         if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
             return """
                 The task needs a server with the role `utility`, but all such servers are in maintenance. \
-                An account with the role `manager` can end the maintenance: `ovm server maintenance off \(first)`.
+                A manager can end the maintenance: `ovm server maintenance off \(first)`.
                 """
         }
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
@@ -149,7 +149,7 @@ extension PoolState {
         guard servers[server]?.isRemoved == true else { return }
         for job in storageJobs.values.filter({ $0.onlyServer == server }).sorted(by: { $0.id < $1.id }) {
             giveUp(
-                job, "Server \(directory[server].name) was removed from the pool before it could prepare the repository.", entry)
+                job, "Server \(directory[server].name) had to prepare the repository, but was removed from the pool.", entry)
         }
     }
 

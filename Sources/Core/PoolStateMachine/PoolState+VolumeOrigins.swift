@@ -160,7 +160,10 @@ extension PoolState {
         guard isPlain, file.utf8.count <= PoolLimits.pathBytes / 2, repository.place.kind == .folder || components.count == 1 else {
             throw Refused(
                 .invalidValue,
-                "The path of the file in repository \"\(repository.name)\" is invalid. Enter a relative path such as disks/web01.img.")
+                """
+                A file cannot be adopted from repository "\(repository.name)", because its path is invalid. Enter a relative path such as \
+                disks/web01.img.
+                """)
         }
     }
 }

@@ -96,8 +96,8 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            With this name, the file would be \(PoolLimits.bounded(path)), but a virtual machine already uses that path. Choose another \
-            name.
+            A virtual machine already uses the path \(PoolLimits.bounded(path)). That path comes from the name that you entered, so enter \
+            another name.
             """)
     }
 

@@ -144,11 +144,11 @@ extension PoolState {
     private mutating func approve(_ volume: Volume, _ isApproved: Bool, _ entry: PoolEntry) throws(Refused) {
         if let template = template(having: volume) {
             let (advice, option) = isApproved ? ("Approve the template", "") : ("Withdraw the template's approval", " --withdraw")
-            let failure = isApproved ? "be approved" : "lose its approval"
+            let failure = isApproved ? "approve" : "withdraw the approval of"
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot \(failure) separately, because it belongs to template "\(template.name)". \
+                You cannot \(failure) \(volume.mention), because the disk is part of template "\(template.name)". \
                 \(advice) instead: `ovm template approve \(template.name)\(option)`.
                 """)
         }

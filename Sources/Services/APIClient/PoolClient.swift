@@ -49,7 +49,9 @@ package struct PoolClient: Sendable {
         var pages = 1
         while let next = list.next {
             guard pages < Self.pagesOfList else {
-                throw .badAnswer(cause: "The list \(path) did not end after \(pages) requests.", cure: ClientError.cureOfBug)
+                throw .badAnswer(
+                    cause: "The command read \(pages) pages of the list \(path) without reaching the last page.",
+                    cure: ClientError.cureOfBug)
             }
             list.append(try await read(Document.self, path + (path.contains("?") ? "&" : "?") + "after=\(PercentText.encode(next))"))
             pages += 1

@@ -83,7 +83,7 @@ struct DeviceRouteTests {
         let change = await scene.gateway.state.machines[id]?.deviceChange
 
         #expect(begun.status == 202 && begun.headers["Location"] == "/v1/tasks/\(task)", "\(begun.text)")
-        #expect(meanwhile.status == 409 && meanwhile.problem?.detail.contains("Disk xvdb") == true)
+        #expect(meanwhile.status == 409 && meanwhile.problem?.detail.contains("device change (xvdb)") == true)
         #expect(!during.contains("xvdb") && after.contains("xvdb"))
         #expect(try await scene.send("GET", "/v1/tasks/\(task)").document(TaskDocument.self).kind == "change-device")
         #expect(forced.status == 202)

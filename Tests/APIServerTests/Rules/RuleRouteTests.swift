@@ -154,7 +154,11 @@ struct RuleRouteTests {
         #expect(
             explained.servers.map(\.brokenRules) == [
                 nil,
-                [BrokenRuleDocument(rule: "apart", message: "Choosing beta breaks the soft rule \"apart\", because beta hosts web01.")],
+                [
+                    BrokenRuleDocument(
+                        rule: "apart",
+                        message: "Choosing beta breaks the soft rule \"apart\". The machine should not share a server with web01.")
+                ],
             ])
     }
 

@@ -18,8 +18,8 @@ package struct DeviceModelPlan: Hashable, Sendable {
         keys.warn(
             "disk", element: index,
             """
-            The device model (QEMU) runs as root, without restrictions, because of the disk \(disks[index].device) (backend qdisk). A \
-            restricted QEMU cannot serve network disks, shared disks, or disks that are not in the raw format.
+            The device model (QEMU) runs as root, without restrictions, because of the disk \(disks[index].device) (backend qdisk). QEMU \
+            needs these rights for network disks, for shared disks, and for all formats except raw.
             """)
     }
 }

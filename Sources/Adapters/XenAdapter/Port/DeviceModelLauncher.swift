@@ -71,7 +71,7 @@ package enum DeviceModelUsers {
     }
 
     package static let missing = """
-        The user \(base) is missing, so the device model cannot run restricted. Create the user with \
+        The system user \(base) is missing. Xen needs that user to run QEMU with restricted rights. Create the user with \
         `adduser --system --group --no-create-home --uid \(firstNumber) \(base)`.
         """
 }

@@ -165,8 +165,8 @@ package final class XenHypervisor: HypervisorPort {
                 return .failed(
                     cause:
                         """
-                        Too many Xen operations are stuck or queued, so this operation was not started. Read the agent's log on the server \
-                        of the virtual machine: `journalctl -u ovm-agent`.
+                        Xen did not try to \(what), because too many Xen operations are stuck or queued. Read the agent's log on the \
+                        server of the virtual machine: `journalctl -u ovm-agent`.
                         """)
             case .timedOut: return .failed(cause: "Xen did not \(what) in time. Xen may still be working on it.")
             case .cancelled:

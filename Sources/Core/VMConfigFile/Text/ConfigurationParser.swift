@@ -56,7 +56,8 @@ struct ConfigurationParser {
         scanner.skipBlanks(acrossLines: false)
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else { return }
         if scanner.skip(";") { return }
-        throw refuseAfterValue(cure: "Write numbers without a unit, and put each setting on its own line.")
+        throw refuseAfterValue(
+            cure: "If this is part of a number, write only the digits. If it begins another setting, move that setting to its own line.")
     }
 
     /// Reads one literal.

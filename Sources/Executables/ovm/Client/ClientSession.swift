@@ -116,7 +116,7 @@ extension PoolClient {
             try await isOwn ? Self.asking(afterBegun: begun) { () throws(ClientError) in try await follow(begun) } : follow(begun)
         }
         guard task.status == "done" else {
-            Console.complain(task.cause ?? "Task \(task.id) (\(task.kind) \(task.target)) was \(task.status).")
+            Console.complain(TaskText.sentence(ofUnsuccessful: task))
             throw ExitCode(1)
         }
         return task

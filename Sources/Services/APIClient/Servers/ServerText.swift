@@ -107,7 +107,7 @@ package enum ServerText {
             let many = stuck.count == machines.count ? "any of them" : "\(stuck.count) of them"
             outlook = "No other server can take \(stuck.count == 1 ? first : many)."
         }
-        if server.machineCount > machines.count { outlook = "The table lists only \(machines.count). \(outlook) \(migrations)" }
+        if server.machineCount > machines.count { outlook = "The table shows only \(machines.count) of them. \(outlook) \(migrations)" }
         // The check gives advice only about a running machine.
         if let running = stuck.first(where: { $0.status == "Running" }) {
             advice = "For advice, run `ovm vm migrate \(running.name) --check`."

@@ -58,7 +58,7 @@ extension PoolClient {
         return DiskChange(
             changed: changed,
             note: """
-                If \(found.device) was the boot disk, the guest will not boot. To attach the disk again, run \
+                If this disk (\(found.device)) was the boot disk, the guest will not boot. To attach the disk again, run \
                 `ovm vm disk attach \(machine) '\(found.text(named: name))'`.
                 """)
     }

@@ -40,6 +40,14 @@ package enum TaskText {
         return task.status == "cancelled" ? "\(name) was cancelled." : "\(name) has ended with the status \(task.status)."
     }
 
+    /// The error for a task that has failed or was cancelled. Many causes do not say what became of the task.
+    package static func sentence(ofUnsuccessful task: TaskDocument) -> String {
+        let outcome = "Task \(task.id) (\(task.kind) \(task.target)) \(task.status == "failed" ? "failed" : "was \(task.status)")."
+        guard let cause = task.cause else { return outcome }
+        let statesOutcome = cause.split(separator: ". ").first?.contains(task.status) == true
+        return statesOutcome ? cause : "\(outcome) \(cause)"
+    }
+
     /// The message after a deletion.
     ///
     /// - Parameter task: the task that deletes the files, if the command has not waited for it.

@@ -81,7 +81,7 @@ struct EventFeed: Sendable {
         guard !list.events.isEmpty else { return }
         var text =
             list.tagsMissingThrough.map {
-                ": this stream is incomplete. Tag changes up to event \($0) are missing, because the pool no longer stores them.\n\n"
+                ": this stream is incomplete. The pool no longer stores the oldest events about tags (up to number \($0)).\n\n"
             } ?? ""
         for (position, event) in list.events.enumerated() {
             // Only the last event of an index has the index as its ID. A client that resumes from it has received all events of the index.

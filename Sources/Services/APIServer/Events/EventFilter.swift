@@ -92,9 +92,9 @@ struct EventFilter: Sendable {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
         guard read.kind != nil || read.name != nil, read.kind.map(kinds.contains) ?? true else {
-            let fault = read.kind.map { "has the unknown kind \(APIRefusal.shown($0))" } ?? "has neither a kind nor a name"
+            let fault = read.kind.map { "\(APIRefusal.shown($0)) is not a known KIND" } ?? "it has no name"
             throw APIRefusal(
-                .badRequest, cause: "The value \(APIRefusal.shown(text)) of the filter `\(name)` \(fault).",
+                .badRequest, cause: "The filter value \(APIRefusal.shown(text)) is invalid (parameter `\(name)`), because \(fault).",
                 cure: "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")
         }
         return read

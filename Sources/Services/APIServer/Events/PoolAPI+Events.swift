@@ -98,7 +98,7 @@ extension EventListDocument {
 
     static func gone(_ since: LogIndex, firstKept first: LogIndex) -> APIRefusal {
         var refusal = APIRefusal(
-            .gone, cause: "You asked for the events since index \(since), but the oldest of them are no longer stored.",
+            .gone, cause: "Some of the events since log entry \(since) are no longer stored.",
             cure: "To get the events that are still stored, use `--since \(first.previous)` (in the API, the parameter `since`).")
         refusal.problem.firstIndex = first.number
         return refusal

@@ -68,7 +68,7 @@ extension ServerExplanationDocument {
                     ? nil
                     : verdict.brokenRules.map {
                         BrokenRuleDocument(
-                            rule: $0.rule?.text ?? "", message: "Choosing \(verdict.name) breaks \($0.breach(on: verdict.name)).")
+                            rule: $0.rule?.text ?? "", message: "Choosing \(verdict.name) breaks \($0.breach).")
                     })
         case .refused(let refusal): self.init(server: verdict.name.text, refusal: refusal)
         }

@@ -159,7 +159,7 @@ enum OpenAPIProblems {
         PoolRefusal(
             .noServerFits,
             """
-            \(failure) virtual machine web01. Server beta has no mounted storage folder that contains \(path). \
+            \(failure) virtual machine web01. Server beta cannot use \(path), because that path is outside its mounted storage folders. \
             Choose a path inside a storage folder. `ovm server show beta` lists these folders.
             """)
     }

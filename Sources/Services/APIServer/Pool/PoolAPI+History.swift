@@ -69,7 +69,7 @@ extension PoolAPI {
     static func beyondLog(_ index: LogIndex, _ applied: LogIndex) -> APIRefusal {
         APIRefusal(
             .notFound, cause: "Index \(index) does not exist yet. The pool's log ends at index \(applied).",
-            cure: "Request index \(applied) or lower."
+            cure: "Ask for index \(applied) or lower."
         )
     }
 
@@ -89,7 +89,7 @@ extension PoolAPI {
         case .notKept(let first):
             var gone = APIRefusal(
                 .gone, cause: "Index \(index) is too old. The history on this server begins at index \(first).",
-                cure: "Request index \(first) or later, or try another server, which may have a longer history.")
+                cure: "Ask for index \(first) or later, or try another server, which may have a longer history.")
             gone.problem.firstIndex = first.number
             return gone
         case .busy:

@@ -93,7 +93,7 @@ struct MachineDraft: Sendable {
             case .new(let size): try attach(try add(.disk, .empty(size), in: try place(for: sum)))
             case .existing(let name):
                 let volume = try state.volume(atPath: name, noun: "disk")
-                guard volume.kind == .disk else { throw Self.wrongKind(volume, expected: "a disk", list: "ovm disk ls") }
+                guard volume.kind == .disk else { throw Self.wrongKind(volume, expected: "an ordinary disk", list: "ovm disk ls") }
                 try attach(state.path(of: volume))
             }
         }

@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm group`
 struct GroupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "group", abstract: "Manage the groups that share virtual machines.",
+        commandName: "group", abstract: "Manage groups of accounts, their shared virtual machines and their quotas.",
         discussion: """
             Members with the role `user` can manage the group's virtual machines. Members with the role `viewer` can only see them.
 

@@ -14,7 +14,9 @@ struct EventCommand: AsyncParsableCommand {
                 By default, the command shows the last 50 events. To start at a certain time, use --from.
 
                 To continue a list, use --since with the last number in the column INDEX. For example, `--since 4711` shows the events \
-                after 4711. In JSON output, pass the value of the `through` field to --since.
+                after 4711.
+
+                With `-o json`, the output has a field named `through`. Use the value of that field for --since.
 
                   ovm event ls
                   ovm event ls --limit 200
@@ -49,7 +51,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. Changes to tags up to event \(index) are missing, because the pool no longer stores them.\n
+                        This list is incomplete. The pool no longer stores the oldest events about tags (up to number \(index)).\n
                         """
                     )
                 }

@@ -10,7 +10,9 @@ struct AutostartArguments: ParsableArguments {
     }
 
     @Option(
-        help: "Restart the virtual machine if its server loses power or is declared dead. The default for a new virtual machine is 'on'.")
+        help: """
+            Restart the virtual machine automatically after a server failure (see above). The default for a new virtual machine is 'on'.
+            """)
     var autostart: Switch?
     @Option(
         help: ArgumentHelp(

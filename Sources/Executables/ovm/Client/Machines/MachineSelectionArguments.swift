@@ -103,7 +103,7 @@ extension PoolClient {
         try await Self.asking(afterBegun: task) { () throws(ClientError) in
             guard isAwaited else { return try await machine(name) }
             let ended = try await follow(task, isOneOfMany: true)
-            guard ended.status == "done" else { throw .taskFailed(cause: ended.cause ?? "Task \(ended.id) was \(ended.status).") }
+            guard ended.status == "done" else { throw .taskFailed(cause: TaskText.sentence(ofUnsuccessful: ended)) }
             return try await machine(name)
         }
     }

@@ -18,9 +18,9 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).
 
-            When a server comes back after a power cut, or is declared dead, the pool restarts the virtual machines that were running \
-            there. Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 --start-delay \
-            30s`, virtual machines with --start-order 2 wait until db01 has run for 30 seconds.
+            If a server loses power, its virtual machines stop. The pool restarts them when the server is back, or when you declare the \
+            server dead. Machines with --start-order 0 start first, then those with 1, and so on. If db01 has `--start-order 1 \
+            --start-delay 30s`, virtual machines with --start-order 2 wait until db01 has run for 30 seconds.
 
             The virtual machine must be off before you change --boot, --maxmem, --maxvcpus or --vnc. For other settings of the vm.cfg, \
             use `ovm vm edit`.
@@ -53,7 +53,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var vcpus: Int?
     @Option(
         help: ArgumentHelp(
-            "The servers that may run the virtual machine. Despite the option's name, the pool never uses any other server.",
+            "Set the preferred servers. The pool starts the virtual machine only on these servers.",
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?

@@ -23,8 +23,8 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create -f web01.cfg
               ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
 
-            When a server comes back after a power cut, or is declared dead, the pool restarts the virtual machines that were running \
-            there. To prevent that restart for the new virtual machine, add --autostart off.
+            If a server loses power, its virtual machines stop. The pool restarts them when the server is back, or when you declare the \
+            server dead. To prevent that restart for the new virtual machine, add --autostart off.
             """)
 
     @OptionGroup var options: ClientOptions
@@ -42,7 +42,10 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     var start = false
     @Option(
         help: ArgumentHelp(
-            "The servers that may run the virtual machine (default: all). Despite the option's name, the pool never uses any other server.",
+            """
+            Set the preferred servers. The pool starts the virtual machine only on these servers. Without this option, it may use any \
+            server.
+            """,
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?
@@ -114,9 +117,9 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With --template, the sizes apply to the copies of the template's disks, starting with the first disk. If you give more \
-                sizes than the template has disks, each extra size adds an empty disk. Put the --disk options that give a size before \
-                those that give a name.
+                With --template, the new machine gets a copy of each template disk. The first size is for the first copy, and so on. If \
+                you give more sizes than the template has disks, each extra size adds an empty disk. List new disks first (--disk 40G), \
+                then existing disks (--disk data).
                 """,
             valueName: "size"),
         completion: .diskNames)

@@ -56,7 +56,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
             let (done, kept) = try await client.deleteMachineWithDisks(name)
             if let task = done.task {
                 let ended = try await client.follow(task, isOneOfMany: true)
-                guard ended.status == "done" else { throw .taskFailed(cause: ended.cause ?? "Task \(task) was \(ended.status).") }
+                guard ended.status == "done" else { throw .taskFailed(cause: TaskText.sentence(ofUnsuccessful: ended)) }
             }
             if !kept.isEmpty { Console.note(TextTable.printable(PoolClient.sentence(ofDeleted: name, kept: kept)) + "\n") }
             return machine

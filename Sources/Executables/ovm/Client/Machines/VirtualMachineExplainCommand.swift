@@ -37,7 +37,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         completion: .serverLists)
     var without: NameListArgument?
     @Option(
-        help: ArgumentHelp("With -f: assume that the virtual machine may start only on these servers.", valueName: "server,server"),
+        help: ArgumentHelp("With -f: assume that the virtual machine has these preferred servers.", valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?
     @Option(help: ArgumentHelp("With -f: assume that the virtual machine has this tag. Repeatable.", valueName: "key[=value]"))
@@ -48,7 +48,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         guard file != nil || preferred == nil && tag.isEmpty else {
             throw ValidationError(
                 """
-                --preferred and --tag apply only to a new virtual machine from a vm.cfg file (-f FILE). For a virtual machine that is \
+                In this command, --preferred and --tag work only together with -f FILE. For a virtual machine that is \
                 already in the pool, omit both options.
                 """
             )

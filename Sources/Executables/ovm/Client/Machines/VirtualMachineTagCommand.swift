@@ -55,7 +55,7 @@ struct VirtualMachineTagCommand: AsyncParsableCommand {
                 guard let name = target.selector.only else {
                     let names = try await target.selector.some(client)
                     let line = { (machine: MachineDocument) in
-                        TextTable.printable("\(machine.name) now has the tag \(key)=\(value)") + "\n"
+                        TextTable.printable("\(machine.name) now has the tag \"\(key)=\(value)\".") + "\n"
                     }
                     return try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
                         _ = try await client.putTag(key, value, on: name)

@@ -74,7 +74,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     var allowDiskPath: [String] = []
     @Option(help: ArgumentHelp("Stop allowing users to attach disks from this device or folder. Repeatable.", valueName: "path"))
     var disallowDiskPath: [String] = []
-    // Existing scripts use these former names of the two options above.
+    // The former names of the two options above still work.
     @Option(help: .private) var release: [String] = []
     @Option(help: .private) var unrelease: [String] = []
     @Flag(help: "Set the pool's time back to the real time (see above).")

@@ -47,7 +47,8 @@ struct FileTransfer {
         let volume = try await source.isAddress ? download(client) : upload(client)
         guard volume.status == "ready" else {
             let noun = kind == "iso" ? "ISO file" : "uploaded file"
-            let state = volume.status == "deleting" ? "being deleted" : "not ready (status `\(volume.status)`)"
+            let state =
+                ["deleting": "being deleted", "making": "not complete yet"][volume.status] ?? "not ready (status `\(volume.status)`)"
             Console.complain(TextTable.printable(volume.cause ?? "The \(noun) \"\(name)\" cannot be used, because it is \(state)."))
             throw ExitCode(1)
         }
