@@ -271,7 +271,7 @@ struct OperationTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .poweredOff && found.placement == nil)
-        #expect(found.cause == "The request to run the machine was cancelled.")
+        #expect(found.cause == "The start was cancelled.")
     }
 
     @Test("a domain that is preserved after a crash stays until an operator stops the machine")

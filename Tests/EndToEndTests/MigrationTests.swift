@@ -29,7 +29,7 @@ struct MigrationTests {
         #expect(there.status == 0 && moved.server == other && moved.status == "Running", "\(there.output)\(there.errors)")
 
         let again = try pool.scene.run("vm", "migrate", "mover", "--to", other, "--pool", file)
-        #expect(again.status == 1 && again.errors.contains("already runs the machine"), "\(again.errors)")
+        #expect(again.status == 1 && again.errors.contains("already hosts the machine"), "\(again.errors)")
 
         // A simulated host sends a guest in the same time with any bandwidth. This migration takes an hour, unless it is cancelled.
         let host = SimulatedHypervisor(socketPath: "\(pool.directory(other))/simulated.sock")

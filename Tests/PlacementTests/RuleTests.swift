@@ -107,8 +107,8 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.breach) == [
-                "the soft rule \"pair\". The machine should share a server with db01, which is on gamma",
-                "the soft rule \"spread\". The machine should not share a server with web01",
+                "the soft rule \"pair\". That rule asks for the same server as db01, which is on gamma",
+                "the soft rule \"spread\". That rule asks to keep the machine apart from web01",
             ])
     }
 

@@ -108,7 +108,7 @@ struct RuleTests {
         #expect(
             placed.text.hasSuffix(
                 """
-                 No other server is suitable. Choosing alpha breaks the soft rule "spread". The machine should not share a server with a.
+                 No other server is suitable. Choosing alpha breaks the soft rule "spread". That rule asks to keep the machine apart from a.
                 """))
     }
 

@@ -96,7 +96,7 @@ extension VirtualMachine {
             // An order without a task is a cancelled start.
             return (
                 .requested,
-                task == nil ? "The request to run the machine was cancelled." : MachineStopReason.requested.sentence
+                task == nil ? "The start was cancelled." : MachineStopReason.requested.sentence
             )
         case .suspend(_, isWhole: true): return (.requested, "The guest's memory was saved.")
         default: break

@@ -42,8 +42,8 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle) while it is \(status.rawValue), because that would discard the memory that a \
-            suspend has saved. \(advice), or discard the saved memory with a forced stop (`ovm vm stop \(name) --force`).
+            Virtual machine \(name) cannot be \(participle), because it \(status.predicate) and its saved memory would be lost. \(advice), \
+            or discard the saved memory with a forced stop (`ovm vm stop \(name) --force`).
             """)
     }
 
@@ -52,7 +52,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
-            failure.map { "The file with its saved memory could not be deleted from \(image.storage(servers)). \($0)" }
+            failure.map { "The file with its saved memory could not be deleted from \(image.storage(servers)). Reason: \($0)" }
                 ?? "Its saved memory was deleted from \(image.storage(servers)).")
         return step
     }

@@ -6,12 +6,13 @@ extension PlacementDecision {
         }
         guard let chosen = suitable.first, suitable.count > 1 else { return "No other server is suitable" }
         let others = suitable.dropFirst()
+        // An automatic start skips servers that are busy, and those on which it has failed.
+        let skipped = "The pool skipped a better server, because that server is starting other machines or has failed to start this one"
+        if others.contains(where: { $0.verdict.conflicts < chosen.verdict.conflicts }) { return skipped }
         let freer = others.filter { $0.free > chosen.free }
         guard freer.isEmpty else {
-            // An automatic start also skips servers that are busy, and those on which it has failed.
             return freer.allSatisfy { $0.verdict.conflicts > chosen.verdict.conflicts }
-                ? "That server fits the placement rules best"
-                : "The pool skipped a server with more free resources, because that server is busy or has failed to start the machine"
+                ? "That server fits the placement rules best" : skipped
         }
         let figures = suitable.prefix(4).map { "\($0.verdict.name) \($0.free / 10_000) %" }.joined(separator: ", ")
         return others.contains { $0.free == chosen.free }

@@ -194,7 +194,7 @@ package enum PlacementRefusal: Hashable, Sendable {
             image.root.map { "does not have the shared storage \($0), which holds the saved memory" }
                 ?? "cannot read the memory image, which is on the local disk of server \(image.name)"
         case .processorDiffers(let gap, let server): Self.words(gap, server)
-        case .runsThere: "already runs the machine"
+        case .runsThere: "already hosts the machine"
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
         case .storageNotShared(let path, let server): "cannot use the disk \(path), which is not on storage shared with server \(server)"
         case .diskElsewhere(let path, let server): "cannot use \(path), because the pool treats it as a local disk of server \(server)"

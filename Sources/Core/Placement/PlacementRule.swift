@@ -97,8 +97,8 @@ package struct RuleConflict: Hashable, Sendable {
         guard let machines else { return rule }
         let place = count == 1 ? server.map { ", which is on \($0)" } ?? "" : ""
         switch kind {
-        case .antiAffinity: return "\(rule). The machine should not share a server with \(machines)"
-        case .affinity: return "\(rule). The machine should share a server with \(machines)\(place)"
+        case .antiAffinity: return "\(rule). That rule asks to keep the machine apart from \(machines)"
+        case .affinity: return "\(rule). That rule asks for the same server as \(machines)\(place)"
         }
     }
 

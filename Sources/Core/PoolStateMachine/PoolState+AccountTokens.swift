@@ -99,7 +99,7 @@ extension PoolState {
         // A stolen password may have opened the other sessions.
         changed.tokens.removeAll { $0.isSession && $0.number != used }
         let words = password == nil ? "no longer has a password" : "has a new password"
-        let exception = changed.tokens.contains { $0.isSession } ? ", except the session in which the password was changed" : ""
+        let exception = changed.tokens.contains { $0.isSession } ? ", except the session that was used for this change" : ""
         try change(changed, .accountPasswordChanged, "Account \(account.name) \(words). Its login sessions have ended\(exception).", entry)
     }
 

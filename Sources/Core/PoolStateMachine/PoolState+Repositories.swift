@@ -189,7 +189,7 @@ extension PoolState {
             throw refusal("template \"\(template)\" has a disk in it", "Delete the template: `ovm template rm \(template)`.")
         }
         // No server can do these jobs. They must not keep a lost repository in the pool.
-        for job in jobs { giveUp(job, "A request to remove repository \"\(repository.name)\" ended the task.", entry) }
+        for job in jobs { giveUp(job, "Somebody asked to remove repository \"\(repository.name)\" in the meantime.", entry) }
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         storage.change { $0.repositories[repository.id] = nil }
         note(

@@ -149,7 +149,7 @@ extension PoolState {
         guard servers[server]?.isRemoved == true else { return }
         for job in storageJobs.values.filter({ $0.onlyServer == server }).sorted(by: { $0.id < $1.id }) {
             giveUp(
-                job, "Server \(directory[server].name) had to prepare the repository, but was removed from the pool.", entry)
+                job, "Server \(directory[server].name) was removed from the pool before it could prepare the repository.", entry)
         }
     }
 

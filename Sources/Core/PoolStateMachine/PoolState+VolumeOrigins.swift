@@ -161,8 +161,8 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                A file cannot be adopted from repository "\(repository.name)", because its path is invalid. Enter a relative path such as \
-                disks/web01.img.
+                A file cannot be adopted from repository "\(repository.name)", because its path is invalid. Rename the file: use a short \
+                name without control characters or a leading dot. Then try again.
                 """)
         }
     }

@@ -84,7 +84,7 @@ struct MigrationRouteTests {
 
         #expect(hindered.status == 409 && hindered.problem?.servers?.map(\.refusal?.type) == ["runs-there", "in-maintenance"])
         #expect(
-            there.status == 409 && there.problem?.detail.contains("That server already runs the machine") == true, "\(there.text)")
+            there.status == 409 && there.problem?.detail.contains("That server already hosts the machine") == true, "\(there.text)")
         #expect([nobody.status, fast.status, unknown.status, off.status] == [404, 400, 404, 409], "\(fast.text)")
         #expect(off.problem?.detail.contains("cannot migrate, because its status is PoweredOff") == true)
     }

@@ -157,7 +157,7 @@ struct RuleRouteTests {
                 [
                     BrokenRuleDocument(
                         rule: "apart",
-                        message: "Choosing beta breaks the soft rule \"apart\". The machine should not share a server with web01.")
+                        message: "Choosing beta breaks the soft rule \"apart\". That rule asks to keep the machine apart from web01.")
                 ],
             ])
     }

@@ -57,7 +57,10 @@ struct ConfigurationParser {
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else { return }
         if scanner.skip(";") { return }
         throw refuseAfterValue(
-            cure: "If this is part of a number, write only the digits. If it begins another setting, move that setting to its own line.")
+            cure: """
+                If this is part of a number, write the number with digits only (memory is in MiB). If it begins another setting, move that \
+                setting to its own line.
+                """)
     }
 
     /// Reads one literal.

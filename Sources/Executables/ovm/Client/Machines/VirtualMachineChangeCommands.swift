@@ -53,7 +53,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var vcpus: Int?
     @Option(
         help: ArgumentHelp(
-            "Set the preferred servers. The pool starts the virtual machine only on these servers.",
+            "Restrict the virtual machine to these servers. The pool never starts it on another server.",
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?

@@ -43,8 +43,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             """
-            Set the preferred servers. The pool starts the virtual machine only on these servers. Without this option, it may use any \
-            server.
+            Restrict the virtual machine to these servers. Without this option, the pool may use any server.
             """,
             valueName: "server,server"),
         completion: .serverLists)
@@ -117,9 +116,9 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With --template, the new machine gets a copy of each template disk. The first size is for the first copy, and so on. If \
-                you give more sizes than the template has disks, each extra size adds an empty disk. List new disks first (--disk 40G), \
-                then existing disks (--disk data).
+                With --template, the new machine gets a copy of each template disk. The first --disk sets the size of the first copy, the \
+                second --disk sets the size of the second, and so on. If you give more sizes than the template has disks, each extra size \
+                adds an empty disk. List new disks first (--disk 40G), then existing disks (--disk data).
                 """,
             valueName: "size"),
         completion: .diskNames)

@@ -46,8 +46,9 @@ struct DiskCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "clone", abstract: "Copy a disk.",
             discussion: """
-                On XFS and on LVM thin pools, a copy within the same repository is instant and initially takes no extra space. You can \
-                even copy a disk that is in use. In that case, the copy is like a disk after a power cut (crash-consistent).
+                On XFS and on LVM thin pools, a copy within the same repository is instant and initially takes no extra space. Such an \
+                instant copy works even while the disk is in use. In that case, the copy is like a disk after a power cut \
+                (crash-consistent).
 
                 On other storage, or between two repositories, all data is copied. First stop any virtual machine that writes to the disk.
 
