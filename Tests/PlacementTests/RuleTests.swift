@@ -107,7 +107,7 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.breach) == [
-                "the soft rule \"pair\". That rule asks for the same server as db01, which is on gamma",
+                "the soft rule \"pair\". That rule says that this machine should run on the same server as db01, which is on gamma",
                 "the soft rule \"spread\". That rule asks to keep the machine apart from web01",
             ])
     }

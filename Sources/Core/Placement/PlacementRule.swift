@@ -98,7 +98,7 @@ package struct RuleConflict: Hashable, Sendable {
         let place = count == 1 ? server.map { ", which is on \($0)" } ?? "" : ""
         switch kind {
         case .antiAffinity: return "\(rule). That rule asks to keep the machine apart from \(machines)"
-        case .affinity: return "\(rule). That rule asks for the same server as \(machines)\(place)"
+        case .affinity: return "\(rule). That rule says that this machine should run on the same server as \(machines)\(place)"
         }
     }
 

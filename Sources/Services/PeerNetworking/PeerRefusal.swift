@@ -20,7 +20,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
 
     var message: String {
         switch self {
-        case .closing: "this agent is stopping"
+        case .closing: "this agent closes all connections while it stops"
         case .tooManyStrangers: "too many connections were waiting for their handshake"
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"

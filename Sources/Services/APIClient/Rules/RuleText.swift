@@ -35,7 +35,7 @@ package enum RuleText {
             ? ""
             : """
              Some virtual machines already violate the rule (\(breaches)). They stay where they are until they next start, resume or \
-            migrate. To move one now, run `ovm vm migrate NAME`.
+            migrate. To move one now, run `ovm vm migrate NAME --to SERVER`.
             """
         return "Rule \"\(rule.name)\" was \(verb)." + broken
     }

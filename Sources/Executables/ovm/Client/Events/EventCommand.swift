@@ -16,7 +16,7 @@ struct EventCommand: AsyncParsableCommand {
                 To continue a list, use --since with the last number in the column INDEX. For example, `--since 4711` shows the events \
                 after 4711.
 
-                To continue a list in JSON format, give --since the value of the JSON field `through`.
+                JSON output has a field named `through`. To continue a JSON list, pass that field's value to `--since`.
 
                   ovm event ls
                   ovm event ls --limit 200
