@@ -55,9 +55,10 @@ struct VolumeRouteTests {
         _ = try await storage.make(#"{"name": "data", "sizeMiB": 100}"#)
         _ = try await storage.scene.send("POST", "/v1/groups", #"{"name": "web"}"#)
 
-        for path in ["/v1/volumes/data", "/v1/groups/web"] {
-            #expect(try await storage.scene.send("PATCH", path, "{}").status == 200, "\(path)")
-            #expect(try await storage.scene.send("PATCH", path, "{}", headers: ["Idempotency-Key": "again"]).status == 400, "\(path)")
+        for path in ["/v1/volumes/data", "/v1/groups/web", "/v1/accounts/ulla"] {
+            let body = path.contains("accounts") ? #"{"ssoSubject": null}"# : "{}"
+            #expect(try await storage.scene.send("PATCH", path, body).status == 200, "\(path)")
+            #expect(try await storage.scene.send("PATCH", path, body, headers: ["Idempotency-Key": "again"]).status == 400, "\(path)")
         }
     }
 
