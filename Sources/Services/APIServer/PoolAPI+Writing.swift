@@ -33,7 +33,7 @@ extension PoolAPI {
     func write(
         _ command: PoolCommand, principal: Principal, for request: APIRequest, body: [UInt8]
     ) async throws(APIRefusal) -> Written {
-        let key = try Self.idempotencyKey(of: request, body: body)
+        let key = try request.clientKey().map { Self.idempotencyKey($0, request.method, request.path, body: body) }
         // At a login or a join there is no caller yet, and the answer shows nothing of the pool's objects.
         let sight = request.reader?.sight ?? .nothing
         let written = await pool.write(
@@ -123,15 +123,7 @@ extension PoolAPI {
             cure: "To see who deleted it, send GET /v1/events?since=\(index).")
     }
 
-    /// Returns the client's idempotency key with a digest of method, path and body; nil without a key.
-    static func idempotencyKey(of request: APIRequest, body: [UInt8]) throws(APIRefusal) -> IdempotencyKey? {
-        guard let text = request.headers[APIRequest.idempotencyKey] else { return nil }
-        guard let key = UniqueIdentifier(text) else {
-            throw .badField(APIHeader.idempotencyKey, text, expected: "a UUID in the 8-4-4-4-12 form")
-        }
-        return idempotencyKey(key, request.method, request.path, body: body)
-    }
-
+    /// Returns the client's idempotency key with a digest of method, path and body.
     static func idempotencyKey(_ key: UniqueIdentifier, _ method: String, _ path: String, body: [UInt8]) -> IdempotencyKey {
         IdempotencyKey(key: key, request: SHA256Digest(of: Array("\(method)\n\(path)\n".utf8) + body))
     }

@@ -125,6 +125,8 @@ package final class PoolAPI: Sendable {
             try admit(reader.caller)
             try route.check(reader.caller)
             request.reader = reader
+            // A request that changes nothing makes no write, so the write cannot be the only place that checks the key.
+            if route.method != "GET" { _ = try request.clientKey() }
         }
         let reply = try await route.handler(self, request)
         return try Self.unchanged(reply, for: request) ?? reply

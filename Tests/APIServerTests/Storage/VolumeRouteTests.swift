@@ -62,6 +62,17 @@ struct VolumeRouteTests {
         }
     }
 
+    @Test("each route that changes something refuses an invalid idempotency key before it does anything else")
+    func checksKeyEverywhere() async throws {
+        let scene = try await Scene()
+
+        for route in PoolAPI.routes where route.method != "GET" && route.access != .everyone {
+            let path = route.pattern.replacing(#/\{[a-z.]+\}/#, with: "1")
+            let answer = try await scene.send(route.method, path, headers: ["Idempotency-Key": "again"])
+            #expect(answer.problem?.detail.contains("Idempotency-Key") == true, "\(route.method) \(path)")
+        }
+    }
+
     @Test("a disk is made, cloned beside its original, resized and deleted by tasks")
     func life() async throws {
         let storage = try await StorageScene()

@@ -52,8 +52,6 @@ extension PoolAPI {
         var newest = present
         var changes = try Self.changes(wanted, of: present.document)
         if let subject = wanted.ssoSubject { changes.append(.setExternalIdentity(try await identity(subject))) }
-        // Without a change, no write checks the key.
-        if changes.isEmpty { _ = try Self.idempotencyKey(of: request, body: body) }
         for (number, change) in changes.enumerated() {
             let written = try await write(.account(account, change), for: request.part(number), body: body)
             newest = try await lookAfter(written, Self.account(request.parameter("name"), for: caller, at: now))

@@ -46,11 +46,7 @@ extension PoolAPI {
             let present = if case .rename(let new) = change { new.text } else { name }
             newest = try await lookAfter(written, Self.group(present))
         }
-        guard let newest else {
-            // No write has checked the key.
-            _ = try Self.idempotencyKey(of: request, body: body)
-            return try await answer(request, Self.group(name))
-        }
+        guard let newest else { return try await answer(request, Self.group(name)) }
         return reply(newest.document, newest)
     }
 

@@ -146,6 +146,15 @@ package struct APIRequest: Sendable {
     /// Whether the client sent a key that makes a repeated write take effect only once.
     var hasIdempotencyKey: Bool { headers[Self.idempotencyKey] != nil }
 
+    /// Returns the client's idempotency key; nil without a key.
+    func clientKey() throws(APIRefusal) -> UniqueIdentifier? {
+        guard let text = headers[Self.idempotencyKey] else { return nil }
+        guard let key = UniqueIdentifier(text) else {
+            throw .badField(APIHeader.idempotencyKey, text, expected: "a UUID in the 8-4-4-4-12 form")
+        }
+        return key
+    }
+
     /// Whether the client names `mediaType` in `Accept`.
     func accepts(_ mediaType: String) -> Bool {
         (headers["accept"] ?? "").lowercased().split(separator: ",").contains { range in

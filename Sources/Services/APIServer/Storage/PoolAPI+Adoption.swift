@@ -9,7 +9,6 @@ import VMConfigFile
 extension PoolAPI {
     func adoptRepository(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
-        _ = try Self.idempotencyKey(of: request, body: body)
         let wanted = try RequestDocumentReading.read(AdoptRepositoryRequest.self, from: body)
         let group = try wanted.group.map { (name) throws(APIRefusal) in try Self.group(named: name) }
         let read = try await look(request, .linearizable) { state, context throws(APIRefusal) in

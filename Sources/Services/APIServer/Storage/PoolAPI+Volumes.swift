@@ -60,11 +60,7 @@ extension PoolAPI {
             let written = try await write(.volume(reference, change), for: request.part(number), body: body)
             newest = (try await lookAfter(written, Self.volume(name)), written.result)
         }
-        guard let newest else {
-            // No write has checked the key.
-            _ = try Self.idempotencyKey(of: request, body: body)
-            return try await answer(request, Self.volume(name))
-        }
+        guard let newest else { return try await answer(request, Self.volume(name)) }
         guard case .task(let task) = newest.result else { return reply(newest.read.document, newest.read) }
         return reply(newest.read.document, newest.read, status: 202, headers: [APIReply.Header("Location", "/v1/tasks/\(task)")])
     }
