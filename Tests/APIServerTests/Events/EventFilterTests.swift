@@ -84,6 +84,16 @@ struct EventFilterTests {
         #expect(try await Scene().send("GET", "/v1/events?\(query)").status == 400)
     }
 
+    @Test("the refusal of the kinds disk and iso names the filter that works", arguments: ["disk", "iso"])
+    func namesVolume(kind: String) async throws {
+        let scene = try await Scene()
+
+        let refused = try await scene.send("GET", "/v1/events?object=\(kind)/data")
+
+        #expect(refused.problem?.cure.contains("volume/data") == true)
+        #expect(try await scene.send("GET", "/v1/events?object=volume/data").status == 200)
+    }
+
     @Test("a long filtered list has all events, in several answers")
     func pieces() async throws {
         let scene = try await scene()

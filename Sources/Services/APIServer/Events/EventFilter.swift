@@ -91,13 +91,14 @@ struct EventFilter: Sendable {
     ) throws(APIRefusal) -> KindAndName? {
         guard let text = request.query[name] else { return nil }
         let read = KindAndName(text)
-        guard read.kind != nil || read.name != nil, read.kind.map(kinds.contains) ?? true else {
-            let fault = read.kind.map { "\(APIRefusal.shown($0)) is not a known KIND" } ?? "it has no name"
-            throw APIRefusal(
-                .badRequest, cause: "The filter value \(APIRefusal.shown(text)) is invalid (parameter `\(name)`), because \(fault).",
-                cure: "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")
-        }
-        return read
+        if read.kind.map(kinds.contains) ?? (read.name != nil) { return read }
+        // The commands are named `disk` and `iso`, so operators try these kinds first.
+        let meansVolume = kinds == objectKinds && ["disk", "iso"].contains(read.kind)
+        throw APIRefusal(
+            .badRequest, cause: "The \(name) filter \(APIRefusal.shown(text)) is invalid.",
+            cure: meansVolume
+                ? "For a disk or an ISO file, use volume/NAME, such as volume/data."
+                : "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")
     }
 
     private static func time(_ name: String, in request: APIRequest) throws(APIRefusal) -> PoolTime? {
