@@ -198,6 +198,18 @@ struct VolumeTests {
         #expect(pool.scene.apply(.volume(data, .resize(Mebibytes(1_500)))) == .done(.none))
     }
 
+    @Test("the event log names the account that asked for a resize")
+    func recordsResize() throws {
+        var pool = try StorageScene()
+        try pool.makeVolume("data")
+
+        pool.scene.apply(.volume(try StorageScene.reference("data"), .resize(Mebibytes(1_500))))
+
+        let event = try #require(pool.scene.state.events.events.last)
+        #expect(event.text == "Disk \"data\" is being resized to 1500 MiB.")
+        #expect(event.principal == PoolScene.root.description)
+    }
+
     @Test("a volume is not deleted while a machine has it, running or not")
     func keepsUsedVolumes() throws {
         var pool = try StorageScene()

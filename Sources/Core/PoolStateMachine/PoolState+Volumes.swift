@@ -137,6 +137,7 @@ extension PoolState {
         resizing.state = .resizing(newTask)
         resizing.reserved = growth
         store(resizing)
+        note(entry, volume, .volumeChanged, "\(volume.subject) is being resized to \(size).")
         return beginJob(
             .resizeVolume, about: .volume(volume.id), named: volume.name.text, volume.owners, [.resize(volume.id, size)], entry)
     }
