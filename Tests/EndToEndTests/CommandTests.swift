@@ -312,6 +312,8 @@ struct CommandTests {
         #expect(try output("pool show").contains("/OVS/users"))
         #expect(try output("pool set --release /OVS/old --unrelease /OVS/users").contains("user disk paths    /OVS/old\n"))
         #expect(try !output("pool set --disallow-disk-path /OVS/old").contains("/OVS/"))
+        #expect(try ovm("pool set --allow-disk-path /mnt/typo").errors.contains("No server has storage at /mnt/typo."))
+        #expect(try ovm("pool set --disallow-disk-path /mnt/typo --allow-disk-path /OVS/new").errors.isEmpty)
         #expect(former.contains(#/"overcommitRatio" ?: ?4/#) && former.contains(#/"changedAt" ?: ?[0-9]+/#), "\(former)")
         #expect(changed.contains("overcommitRatio: 6\n") && changed.contains("voterReplacementSeconds: 600\n"), "\(changed)")
         #expect(late.isOneSentenceOfEach && late.errors.contains("Check the current state"), "\(late.errors)")

@@ -137,6 +137,18 @@ struct HostAccessTests {
         }
     }
 
+    @Test(
+        "only a released path can be withdrawn, so that a wrong path does not look like success",
+        arguments: [("/OVS/usres", "`ovm pool settings`"), ("/OVS/users/anna", "--disallow-disk-path /OVS/users`")])
+    func refusesOtherPath(path: String, advice: String) throws {
+        var (scene, _) = try users()
+
+        let outcome = scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: [path])))
+
+        expectRefused(outcome, .invalidValue)
+        if case .refused(let refusal) = outcome { #expect(refusal.message.contains(advice), "\(refusal.message)") }
+    }
+
     @Test("released paths are stored in their shortest spelling, and each change is an event")
     func storesPaths() throws {
         var (scene, _) = try users(["/OVS//users/", "/dev/./mapper"])

@@ -123,6 +123,7 @@ extension PoolState {
                 """
             )
         }
+        for path in change.unreleasedPaths { try requireReleased(StoragePath.normalized(path)) }
         let count = change.releasedPaths.count + change.unreleasedPaths.count
         let present = Self.paths(settings.releasedPaths, adding: change.releasedPaths, removing: change.unreleasedPaths)
         guard max(count, present.count) <= PoolLimits.releasedPaths else {
@@ -133,6 +134,22 @@ extension PoolState {
                 --disallow-disk-path PATH`.
                 """)
         }
+    }
+
+    /// Without this refusal, a wrong path would look like success, and the real folder would stay open.
+    private func requireReleased(_ path: String) throws(Refused) {
+        guard !settings.releasedPaths.contains(path) else { return }
+        guard let folder = settings.releasedPaths.first(where: { StoragePath.isBelow(path, $0) }) else {
+            throw Refused(
+                .invalidValue,
+                "\(PoolLimits.bounded(path)) is not in the list of user disk paths. Run `ovm pool settings` to see the list.")
+        }
+        throw Refused(
+            .invalidValue,
+            """
+            \(PoolLimits.bounded(path)) is inside the allowed folder \(PoolLimits.bounded(folder)). You can only disallow the whole \
+            folder: `ovm pool set --disallow-disk-path \(PoolLimits.bounded(folder))`.
+            """)
     }
 
     private func check(_ change: PoolSettingsChange) throws(Refused) {

@@ -1,4 +1,5 @@
 package import APIDocuments
+import PoolModel
 
 /// The pool as text for people.
 package enum PoolText {
@@ -28,6 +29,16 @@ package enum PoolText {
         list.add("user disk paths", settings.releasedPaths ?? [])
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")
         return list
+    }
+
+    /// The warning for a user disk path that is outside the storage of all servers. The pool accepts it, because storage can come later.
+    package static func warning(ofDiskPath path: String, on servers: [ServerDocument]) -> String? {
+        let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path)
+        guard !roots.contains(where: { StoragePath.isAt(path, orBelow: $0) || StoragePath.isBelow($0, path) }) else { return nil }
+        return """
+            No server has storage at \(TextTable.printable(path)). Virtual machines with disks there cannot start. To see the storage of a \
+            server, run `ovm server show NAME`.
+            """
     }
 
     /// The master as a row; no row if the master is unknown.

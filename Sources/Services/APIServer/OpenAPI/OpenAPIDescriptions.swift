@@ -33,9 +33,10 @@ extension OpenAPIDocument {
         "changeSettings": """
         For administrators. Applies all given values or none. Running machines are not affected: a new overcommit ratio applies from the \
         next start. With a lower `voterLimit`, servers that are down lose their vote first. `release` allows users to use these devices, \
-        and the files in these folders, as disks. `unrelease` ends this for new disks. Both are lists of absolute paths. Send \
-        `correctTime` if a wrong clock has moved the pool's time into the future. The pool then takes the time from the clocks of a \
-        majority of the voting servers. Tokens and accounts from the wrong time expire as if they were created now.
+        and the files in these folders, as disks. `unrelease` ends this for new disks, and accepts only paths from `releasedPaths`. Both \
+        are lists of absolute paths. Send `correctTime` if a wrong clock has moved the pool's time into the future. The pool then takes \
+        the time from the clocks of a majority of the voting servers. Tokens and accounts from the wrong time expire as if they were \
+        created now.
         """,
         "showAuthority": """
         Use this certificate for `curl --cacert` and browsers. Servers and `ovm` identify each other by their keys and do not need it.

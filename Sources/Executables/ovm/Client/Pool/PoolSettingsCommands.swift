@@ -110,6 +110,8 @@ struct PoolSetCommand: AsyncParsableCommand {
                 Console.note("The pool's time is now \(QuantityText.time(time)).\n")
             }
             try console.show(settings) { PoolText.properties(of: settings) }
+            let servers = allowed.isEmpty ? [] : try await client.servers().servers
+            for warning in allowed.compactMap({ PoolText.warning(ofDiskPath: $0, on: servers) }) { Console.complain(warning) }
         }
     }
 }
