@@ -89,7 +89,7 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .error)
-        #expect(found.cause == "A suspend or migration failed, and the guest did not continue afterwards. It does not.")
+        #expect(found.cause == "The guest did not wake up again after a failed suspend or migration. It does not.")
     }
 
     @Test("the next run of the agent repeats a suspend that was interrupted, and completes it")

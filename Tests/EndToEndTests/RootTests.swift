@@ -33,7 +33,7 @@ struct RootTests {
         #expect(begin.token == nil && begin.servers.first?.name == "charlie" && begin.servers.count == 3)
         #expect(events.status == 0 && events.output.contains("root charlie"), "\(events)")
         #expect(token.status == 0 && token.output.hasPrefix("ovm1."), "\(token)")
-        #expect(nameless.isOneSentenceOfEach && nameless.errors.contains("The command needs the name of an account"), "\(nameless)")
+        #expect(nameless.isOneSentenceOfEach && nameless.errors.contains("Add the name of an account"), "\(nameless)")
         #expect(removed.status != 0, "\(removed)")
     }
 }

@@ -184,7 +184,9 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
             let receiver = await failure { try await scene.receiving.network.awaitTransfer(here) }
 
             #expect(
-                sender == "Server server2 aborted the transfer, because its agent did not become ready for the migration within 0 s.")
+                sender == """
+                    Server server2 aborted the transfer, because the agent did not get ready to receive the virtual machine within 0 s.
+                    """)
             #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)
             #expect(await scene.receiving.awaitedTransfers == 0)

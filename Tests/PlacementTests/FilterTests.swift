@@ -216,9 +216,9 @@ struct FilterTests {
         }
 
         #expect(reason(620_000) == "No other server is suitable")
-        #expect(reason(620_000, 480_000) == "That server has the most free resources (alpha 62 %, beta 48 %)")
-        #expect(reason(620_000, 620_000).hasPrefix("That server is one of those with the most free resources"))
-        #expect(reason(480_000, 620_000).hasPrefix("The pool skipped a better server"))
+        #expect(reason(620_000, 480_000) == "That server has the most free resources (alpha 62 % free, beta 48 % free)")
+        #expect(reason(620_000, 620_000).hasPrefix("That server is tied for the most free resources"))
+        #expect(reason(480_000, 620_000).hasPrefix("The pool skipped server beta, because"))
     }
 
     @Test("a guest resumes only on CPUs with all features of its former CPUs; unknown features do not matter")

@@ -108,7 +108,7 @@ struct RuleTests {
         #expect(
             decision.verdicts.last?.brokenRules.map(\.breach) == [
                 "the soft rule \"pair\". That rule says that this machine should run on the same server as db01, which is on gamma",
-                "the soft rule \"spread\". That rule asks to keep the machine apart from web01",
+                "the soft rule \"spread\". That rule says that this machine should not share a server with web01",
             ])
     }
 

@@ -190,8 +190,8 @@ struct SuspendTests {
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
         #expect(
             machine.cause.contains(
-                "Server beta was removed from the pool before it could delete the machine's saved memory. "
-                    + "That memory may still be in a file on the shared storage /OVS."))
+                "A file with the machine's old memory may be left on the shared storage /OVS. "
+                    + "Server beta was removed from the pool before it could delete that file."))
         #expect(pool.scene.state.inconsistency == nil)
     }
 

@@ -80,7 +80,7 @@ struct AgentConfigurationTests {
             ("timing", ["heartbeatMilliseconds": 4, "electionMilliseconds": 250], "`timing.heartbeatMilliseconds` must be 5 to 10000"),
             (
                 "timing", ["heartbeatMilliseconds": 50, "electionMilliseconds": 99],
-                "`timing.electionMilliseconds` must be at least twice `timing.heartbeatMilliseconds` and at most 60000"
+                "`timing.electionMilliseconds` must be between 100 (two heartbeats) and 60000"
             ),
             ("requestsPerSecond", 0, "`requestsPerSecond` must be 1 to 1000000"),
             ("storageRoots", ["/OVS", "/OVS"], "`storageRoots` contains a folder twice"),

@@ -87,7 +87,7 @@ def test_advice_names_buttons_instead_of_commands(browser):
         "If only one server has the disk, run `ovm vm set web01 --preferred SERVER`.":
             "If only one server has the disk, make that server the only preferred server.",
         "There is no task 4. `ovm task ls` lists the tasks.": "There is no task 4.",
-        "Check whether the change was made, or send the request again with the same Idempotency-Key.":
+        "Check whether the change was made. If you call the API directly, it is safe to repeat the request with the same Idempotency-Key.":
             "Check whether the change was made. If not, try again.",
     }
     # The served pages are packed into one file, so an empty page loads this module from its source.

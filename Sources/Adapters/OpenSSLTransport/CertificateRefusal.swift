@@ -60,8 +60,8 @@ package enum CertificateRefusal: Hashable, Sendable, CustomStringConvertible {
             """
             The remote computer claims to be the server with ID \(identity.serverID?.description ?? identity.uri), but its TLS key is \
             unknown here. Look for the ID in `ovm server ls -o wide`. If the ID is missing, the remote computer must join the pool again. \
-            If the ID is listed and that server has just joined, wait a moment. If the error continues, the remote computer has the wrong \
-            key and may be an impostor.
+            If the ID is listed and that server has just joined, wait a moment. If waiting does not help, the remote computer has the \
+            wrong key and may be an impostor.
             """
         case .authorityNotPresented:
             """

@@ -63,7 +63,7 @@ extension AgentConfiguration {
         guard (5...10_000).contains(timing.heartbeatMilliseconds) else { return "`timing.heartbeatMilliseconds` must be 5 to 10000" }
         let least = timing.heartbeatMilliseconds * 2
         guard (least...60_000).contains(timing.electionMilliseconds) else {
-            return "`timing.electionMilliseconds` must be at least twice `timing.heartbeatMilliseconds` and at most 60000"
+            return "`timing.electionMilliseconds` must be between \(least) (two heartbeats) and 60000"
         }
         return nil
     }

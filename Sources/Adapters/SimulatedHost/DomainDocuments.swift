@@ -52,7 +52,9 @@ struct DomainDocument: Codable, Sendable {
     func report() throws(DocumentFault) -> DomainReport {
         guard let uuid = UniqueIdentifier(uuid) else { throw DocumentFault("domain \(domain) has a malformed UUID") }
         guard name.utf8.count <= ForeignDomain.longestName else { throw DocumentFault("domain \(domain) has a name that is too long") }
-        guard (0...SimulatedHostLimits.memory.count).contains(memory) else { throw DocumentFault("domain \(domain) has an invalid size") }
+        guard (0...SimulatedHostLimits.memory.count).contains(memory) else {
+            throw DocumentFault("the memory size of domain \(domain) is out of range")
+        }
         return DomainReport(
             domain: domain, name: name, uuid: uuid, state: try domainState(), memory: Mebibytes(memory),
             virtualCPUs: max(0, min(virtualCPUs, 65_536)), ownership: try ownership?.ownership())

@@ -86,7 +86,7 @@ extension VirtualMachine {
     /// Refuses an operation that the machine's state does not allow. The error names both, and a command that helps.
     package func require(_ operation: MachineOperation, _ servers: ServerDirectory) throws(Refused) {
         guard !allowedOperations.contains(operation) else { return }
-        if operation == .start, status == .suspended { throw refusalOfImage("started") }
+        if operation == .start, status == .suspended { throw refusalOfImage(.start) }
         if let state = reachedState(of: operation) {
             throw Refused(.machineStateForbids, "Virtual machine \(name) is already \(state). No action is needed.")
         }

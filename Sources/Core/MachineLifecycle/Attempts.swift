@@ -121,7 +121,7 @@ extension DomainOperation {
         case .unsuspend: "the request to resume the suspended guest"
         case .removeImage: "the request to delete the memory image"
         case .sendDomain: "the request to migrate the guest to another server"
-        case .receiveDomain: "the request to receive the guest from another server"
+        case .receiveDomain: "the request to accept an incoming migration"
         case .dumpCore: "the request to dump the guest's memory"
         }
     }

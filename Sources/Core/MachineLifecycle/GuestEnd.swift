@@ -17,8 +17,8 @@ extension VirtualMachine {
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
             let cause = """
-                \(end.reason.sentence) Server \(step.server.name) keeps the guest in memory, because `\(key)` is "preserve" in the vm.cfg. \
-                To free that memory, stop the virtual machine.
+                \(end.reason.sentence) Server \(step.server.name) keeps the stopped guest in memory, because `\(key)` is "preserve" in the \
+                vm.cfg. To free that memory, stop the virtual machine.
                 """
             step.endTask(.failed, cause: cause)
             step.explain(cause)
@@ -169,7 +169,7 @@ extension MachineStep {
         if order == nil { endTask(.failed, cause: cause) }
         place(on: server, .restart, order)
         let why = !isReboot && placement.end?.reason == .poweredOffItself ? " because of `on_poweroff` in the vm.cfg" : ""
-        let doing = placement.domain == .notStarted(.restart) ? "is trying the start again" : "is restarting the virtual machine\(why)"
+        let doing = placement.domain == .notStarted(.restart) ? "is trying again" : "is restarting the virtual machine\(why)"
         let sentence = "\(cause) Server \(server.name) \(doing)."
         proceed(cause: sentence)
         explain(sentence)

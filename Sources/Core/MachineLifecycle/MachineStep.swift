@@ -78,7 +78,7 @@ package struct MachineStep: Sendable {
         let delay =
             server.mustJoinAgain
             ? "The virtual machine was not \(done), because the pool cannot control server \(server.name)."
-            : "The virtual machine will be \(done) as soon as server \(server.name) is reachable again."
+            : "Server \(server.name) is unreachable. The virtual machine will be \(done) as soon as the server is back."
         let cause = server.isHeard ? "Server \(server.name) is \(doing)." : "\(delay) \(server.cureOfSilence)"
         tasks.append(.begin(task, kind, cause: cause, isWaiting: !server.isHeard))
         if machine.placement?.order?.status != nil { explain(cause, isNoted: false) }
@@ -178,9 +178,9 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                An earlier `ovm pool recover` has excluded server \(name) from the pool. Switch \(name) off, so that none of its virtual \
-                machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm server remove \(name)`. \
-                Afterwards, \(name) can join again with an empty data directory.
+                Somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let \(name) connect. Switch \(name) off, \
+                so that none of its virtual machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm \
+                server remove \(name)`. Afterwards, \(name) can join again with an empty data directory.
                 """
         }
         let start = "Make sure that the agent runs on server \(name) (`systemctl start ovm-agent`)"

@@ -55,8 +55,8 @@ extension VirtualMachine {
         let loss =
             placement.image == nil
             ? ""
-            : " The guest was resuming and may have written to its disks, so its saved memory is no longer safe to use."
-                + " The next start will boot the guest from its disks."
+            : " At that moment, the machine was resuming from a suspend."
+                + " Its saved memory can no longer be used, so the next start will boot the guest from its disks."
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
         return step
     }

@@ -39,7 +39,7 @@ extension VirtualMachine {
         }
         guard server.isHeard else { return step }
         if former.end != nil || step.machine.placement?.order?.status != nil {
-            if wasUnknown { step.explain("The status is known again, because server \(server.name) is reachable again.") }
+            if wasUnknown { step.explain("Its status was Unknown while server \(server.name) was unreachable. The server is back.") }
         } else if wasUnknown {
             let state = isPaused ? "It reports that the guest is paused." : "The virtual machine kept running."
             step.explain("Server \(server.name) is reachable again. \(state)")
@@ -93,18 +93,16 @@ extension VirtualMachine {
     ) -> (MachineStopReason, String) {
         switch placement.order?.action {
         case .stop:
-            // An order without a task is a cancelled start.
-            return (
-                .requested,
-                task == nil ? "The start was cancelled." : MachineStopReason.requested.sentence
-            )
+            // An order without a task is a cancelled start or resume.
+            let cancellation = "The \(placement.image == nil ? "start" : "resume") was cancelled."
+            return (.requested, task == nil ? cancellation : MachineStopReason.requested.sentence)
         case .suspend(_, isWhole: true): return (.requested, "The guest's memory was saved.")
         default: break
         }
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "A suspend or migration failed, and the guest did not continue afterwards. \(failure)"
+                "The guest did not wake up again after a failed suspend or migration. \(failure)"
             )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }

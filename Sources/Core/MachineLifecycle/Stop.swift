@@ -17,11 +17,11 @@ extension VirtualMachine {
             step.explain("")
         case .deletingImage(_, let present): return (step, present)
         case .suspended(let image):
-            guard manner == .destroy else { throw refusalOfImage("stopped") }
+            guard manner == .destroy else { throw refusalOfImage(.stop) }
             step.begin(task, .stop, cause: "The saved memory of the suspended virtual machine is being deleted.")
             step.discard(image, task)
         case .placed(let placement):
-            if placement.isImageNeeded, manner != .destroy { throw refusalOfImage("stopped") }
+            if placement.isImageNeeded, manner != .destroy { throw refusalOfImage(.stop) }
             if case .stop(let present, _)? = placement.order?.action, present.covers(manner), let same = self.task { return (step, same) }
             step.giveUpMigration(.cancelled, cause: "The migration was cancelled, because the virtual machine is being stopped.")
             step.order(.stop(manner, image: image), .stop, task, doing: "stopping the virtual machine", done: "stopped")
@@ -37,13 +37,15 @@ extension VirtualMachine {
         return step
     }
 
-    func refusalOfImage(_ participle: String) -> Refused {
+    /// The refusal of a start or a stop that would discard the saved memory.
+    func refusalOfImage(_ operation: MachineOperation) -> Refused {
         let advice = placement == nil ? "Resume it (`ovm vm resume \(name)`)" : adviceToWait
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(participle), because it \(status.predicate) and its saved memory would be lost. \(advice), \
-            or discard the saved memory with a forced stop (`ovm vm stop \(name) --force`).
+            Virtual machine \(name) cannot be \(operation.participle), because it \(status.predicate). A \
+            \(operation == .start ? "start" : "stop") would lose its saved memory. \(advice), or discard the saved memory with a forced \
+            stop (`ovm vm stop \(name) --force`).
             """)
     }
 
@@ -65,8 +67,8 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
             """
-            Server \(servers[image.server].name) \(event) before it could delete the machine's saved memory. That memory may still be in a \
-            file on \(image.storage(servers)).
+            A file with the machine's old memory may be left on \(image.storage(servers)). Server \(servers[image.server].name) \(event) \
+            before it could delete that file.
             """
         )
         return step

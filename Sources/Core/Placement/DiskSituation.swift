@@ -155,13 +155,13 @@ extension PlacementRefusal {
                 """
         case .diskElsewhere(let path, _):
             return """
-                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server, run `ovm vm set \(machine) --preferred \
-                SERVER`. The machine then starts only on that server.
+                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server instead, run `ovm vm set \(machine) \
+                --preferred SERVER` with the name of that server. The machine then starts only there.
                 """
         case .diskServerUnknown(let path):
             return """
-                \(Self.adviceAboutSharing(path)) If only one server has the disk, run `ovm vm set \(machine) --preferred SERVER`. The \
-                machine then starts only on that server.
+                \(Self.adviceAboutSharing(path)) If only one server has the disk, tie the machine to that server: run `ovm vm set \
+                \(machine) --preferred SERVER`.
                 """
         case .seenOutside(let copy):
             return

@@ -7,16 +7,17 @@ extension PlacementDecision {
         guard let chosen = suitable.first, suitable.count > 1 else { return "No other server is suitable" }
         let others = suitable.dropFirst()
         // An automatic start skips servers that are busy, and those on which it has failed.
-        let skipped = "The pool skipped a better server, because that server is starting other machines or has failed to start this one"
-        if others.contains(where: { $0.verdict.conflicts < chosen.verdict.conflicts }) { return skipped }
-        let freer = others.filter { $0.free > chosen.free }
-        guard freer.isEmpty else {
-            return freer.allSatisfy { $0.verdict.conflicts > chosen.verdict.conflicts }
-                ? "That server fits the placement rules best" : skipped
+        let better = others.first { other in
+            let (theirs, ours) = (other.verdict.conflicts, chosen.verdict.conflicts)
+            return theirs < ours || theirs == ours && other.free > chosen.free
         }
-        let figures = suitable.prefix(4).map { "\($0.verdict.name) \($0.free / 10_000) %" }.joined(separator: ", ")
+        if let name = better?.verdict.name {
+            return "The pool skipped server \(name), because \(name) is busy with other starts or has already failed to start this machine"
+        }
+        if others.contains(where: { $0.free > chosen.free }) { return "That server fits the placement rules best" }
+        let figures = suitable.prefix(4).map { "\($0.verdict.name) \($0.free / 10_000) % free" }.joined(separator: ", ")
         return others.contains { $0.free == chosen.free }
-            ? "That server is one of those with the most free resources (\(figures))"
+            ? "That server is tied for the most free resources (\(figures))"
             : "That server has the most free resources (\(figures))"
     }
 }

@@ -168,7 +168,9 @@ package enum PlacementRefusal: Hashable, Sendable {
     private static let namedFeatures = 8
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
-        if let vendor = gap.vendor { return "has CPUs from a different vendor (\(vendor)) than server \(server)" }
+        if let vendor = gap.vendor {
+            return "has \(vendor) CPUs, but the machine has been running on CPUs of another vendor on server \(server)"
+        }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
         return "lacks CPU features that the machine may need (\(names))"
@@ -196,9 +198,11 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .processorDiffers(let gap, let server): Self.words(gap, server)
         case .runsThere: "already hosts the machine"
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
-        case .storageNotShared(let path, let server): "cannot use the disk \(path), which is not on storage shared with server \(server)"
+        case .storageNotShared(let path, let server):
+            "cannot use the disk \(path), which is not on storage shared with the machine's current server (\(server))"
         case .diskElsewhere(let path, let server): "cannot use \(path), because the pool treats it as a local disk of server \(server)"
-        case .diskServerUnknown(let path): "cannot safely use \(path), because that path may be a different disk on each server"
+        case .diskServerUnknown(let path):
+            "cannot safely use \(path), because the pool does not know whether all servers see the same disk there"
         case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"
         case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"

@@ -97,7 +97,7 @@ package struct RuleConflict: Hashable, Sendable {
         guard let machines else { return rule }
         let place = count == 1 ? server.map { ", which is on \($0)" } ?? "" : ""
         switch kind {
-        case .antiAffinity: return "\(rule). That rule asks to keep the machine apart from \(machines)"
+        case .antiAffinity: return "\(rule). That rule says that this machine should not share a server with \(machines)"
         case .affinity: return "\(rule). That rule says that this machine should run on the same server as \(machines)\(place)"
         }
     }

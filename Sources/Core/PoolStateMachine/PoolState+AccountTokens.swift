@@ -25,11 +25,11 @@ extension PoolState {
         var changed = account
         changed.tokens = [token(NewAccountToken(digest: digest))]
         changed.certificateKey = nil
+        let replaced = account.certificateKey == nil ? "Its old token no longer works" : "Its old token and its certificate no longer work"
         try change(
             changed, .accountTokenReplaced,
             """
-            Account \(account.name) has a new token. The old token\(account.certificateKey == nil ? " is" : " and certificate are") \
-            invalid.
+            Account \(account.name) has a new token. \(replaced).
             """,
             entry)
     }

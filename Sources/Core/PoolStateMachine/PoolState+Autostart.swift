@@ -94,7 +94,7 @@ extension PoolState {
             ? "no suitable server has room for more than \(room.memory) MiB" : "the largest server has only \(memory) for virtual machines"
         let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
         guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
-        let supply = rooms.isEmpty ? "Even an empty server has at most" : "The best available server has room for only"
+        let supply = rooms.isEmpty ? "No server has more than" : "The best available server has room for only"
         return (
             """
             The virtual machine needs \(needs.memory) of memory and \(needs.virtualCPUs) virtual CPUs. \(supply) \(room.memory) MiB and \

@@ -52,8 +52,8 @@ extension PoolState {
         } else {
             cure =
                 """
-                Ask an administrator to make this change. The administrator can also give all users access to the disk's folder (`ovm pool \
-                set --allow-disk-path FOLDER`).
+                Ask an administrator to add the disk for you. The administrator can also give all users access to the disk's folder (`ovm \
+                pool set --allow-disk-path FOLDER`).
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")

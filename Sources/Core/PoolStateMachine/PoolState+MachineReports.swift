@@ -74,13 +74,14 @@ extension PoolState {
         guard let machine = held.first else { return }
         let images = held.count > 1 ? "images of \(held.count) suspended virtual machines, including" : "image of suspended virtual machine"
         let isHeard = directory[server.id].isHeard
-        let condition = isHeard ? "" : " when the server is reachable again"
+        let silence = isHeard ? "" : " The server is unreachable."
+        let condition = isHeard ? "" : " when the server is back"
         let target = held.count > 1 ? "each machine" : machine.name.text
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name). Either resume \
-            \(target)\(condition), or discard its saved memory with a forced stop: `ovm vm stop \(machine.name) --force`.
+            Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name).\(silence) Either \
+            resume \(target)\(condition), or discard the saved memory with a forced stop: `ovm vm stop \(machine.name) --force`.
             """)
     }
 }

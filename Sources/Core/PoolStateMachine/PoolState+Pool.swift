@@ -118,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                You cannot allow all users to attach disks from \(folder), because that folder has system files. \
+                The folder \(folder) contains system files, so you cannot open it to users. \
                 Choose a folder that contains only disks.
                 """
             )

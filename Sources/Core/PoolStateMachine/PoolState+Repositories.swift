@@ -189,7 +189,13 @@ extension PoolState {
             throw refusal("template \"\(template)\" has a disk in it", "Delete the template: `ovm template rm \(template)`.")
         }
         // No server can do these jobs. They must not keep a lost repository in the pool.
-        for job in jobs { giveUp(job, "Somebody asked to remove repository \"\(repository.name)\" in the meantime.", entry) }
+        for job in jobs {
+            let cause =
+                job.subject == .prepare(repository.id)
+                ? "Somebody removed the repository while it was still being set up."
+                : "It needed repository \"\(repository.name)\", which somebody has removed from the pool."
+            giveUp(job, cause, entry)
+        }
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         storage.change { $0.repositories[repository.id] = nil }
         note(

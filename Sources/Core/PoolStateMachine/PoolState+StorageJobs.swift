@@ -104,7 +104,7 @@ extension PoolState {
                 \(directory[server.id].cureOfInterruption)
                 """
         }
-        if let only = job.onlyServer { return "The task waits for server \(directory[only].name)." }
+        if let only = job.onlyServer { return "The task is waiting for server \(directory[only].name)." }
         let workers = activeServers.filter { $0.roles.contains(.utility) }
         if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
             return """
@@ -115,10 +115,10 @@ extension PoolState {
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
         guard case .prepare = job.subject else {
             return """
-                The task waits for a server that has the role `utility` and can access \
+                The task is waiting for a server that can access \
                 \(names.count > 1 ? "the repositories" : "repository") \
-                \(Self.enumeration(names.map { "\"\($0)\"" })). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers \
-                that have access.
+                \(Self.enumeration(names.map { "\"\($0)\"" })). That server must have the server role `utility`. `ovm storage show \
+                \(names.first?.text ?? "NAME")` lists the servers that have access.
                 """
         }
         return "The task needs a server with the role `utility`, but none is available. `ovm server ls` shows each server's status."

@@ -70,7 +70,7 @@ extension PoolState {
         case (.resize(let volume, let size), .done(let findings)): resized(volume, to: findings.size ?? size, entry)
         case (.resize(let volume, _), _): resized(volume, to: nil, entry)
         case (.delete(let volume), .done): deleted(volume, entry)
-        case (.delete(let volume), _): fail(volume, because: failure ?? "The deletion had already begun when it was cancelled.", entry)
+        case (.delete(let volume), _): fail(volume, because: failure ?? "The task was cancelled partway through.", entry)
         }
         return failure
     }

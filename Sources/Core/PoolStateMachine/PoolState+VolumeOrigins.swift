@@ -45,7 +45,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). If you want \(other) instead, set the request's field `kind` to \
+            \(kind.subject(name)) cannot be \(deed). That works only for \(other). Set the request's field `kind` to \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
@@ -70,9 +70,8 @@ extension PoolState {
                 original.kind == .package
                     ? "\(original.subject) is not a disk yet, so it cannot be copied. To make a disk from it, use `ovm disk import`."
                     : """
-                    \(original.subject) cannot be the source of \(definition.kind.nounWithArticle). Choose another source. To copy the \
-                    \(original.kind == .iso ? "ISO file" : "disk") instead, set `kind` to `\(original.kind == .iso ? "iso" : "disk")` in \
-                    your API request.
+                    You cannot make \(definition.kind.nounWithArticle) by copying \(original.mention). Choose \
+                    \(definition.kind == .iso ? "an ISO file (`ovm iso ls`)" : "a disk (`ovm disk ls`)") as the source.
                     """)
         }
         let wanted = size ?? original.size
@@ -81,7 +80,7 @@ extension PoolState {
                 .invalidValue,
                 """
                 \(original.subject) has a size of \(original.size), so its copy cannot have a size of \(wanted). Choose \
-                \(original.size.count)M\(disks.contains(original.kind) ? " or more" : ", because an ISO file cannot be resized").
+                \(original.size)\(disks.contains(original.kind) ? " or more" : ", because an ISO file cannot be resized").
                 """)
         }
         try check(wanted, of: definition.name)

@@ -96,8 +96,8 @@ extension PoolState {
         throw Refused(
             .volumeNameTaken,
             """
-            A virtual machine already uses the path \(PoolLimits.bounded(path)). That path comes from the name that you entered, so enter \
-            another name.
+            The name that you chose would create the file \(PoolLimits.bounded(path)), but a virtual machine already uses that path. \
+            Choose another name.
             """)
     }
 

@@ -159,7 +159,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be shared with all accounts, because \(reason). Instead, create a template \
+                \(volume.subject) cannot be approved for all accounts, because \(reason). Instead, create a template \
                 from \(source), and approve the template.
                 """)
         }

@@ -32,8 +32,8 @@ export function withoutCommands(text) {
       .replace(/Use `--(memory|vcpus) \w+( --vcpus \w+)?`, or omit `--start` to create \S+ without starting it/, (_, option, both) =>
         option === "memory" ? `Choose less memory${both ? " and fewer virtual CPUs" : ""}` : "Choose fewer virtual CPUs",
       )
-      .replace(/run `ovm vm set \S+ --preferred SERVER`/g, "make that server the only preferred server")
-      .replace(", or send the request again with the same Idempotency-Key", ". If not, try again")
+      .replace(/run `ovm vm set \S+ --preferred SERVER`(?: with the name of that server)?/g, "make that server the only preferred server")
+      .replace("If you call the API directly, it is safe to repeat the request with the same Idempotency-Key", "If not, try again")
       .replace(/,? (?:for example )?with `--(?:soft|group \S+)`/g, "")
       // "To start the machine, run `ovm vm start web01`."
       .replace(/(^|\. )(To [^.`]*?)(?::|, run) `ovm ([^`]*)`\./g, (_, before, purpose, command) => {

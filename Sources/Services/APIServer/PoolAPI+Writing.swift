@@ -59,7 +59,10 @@ extension PoolAPI {
         APIRefusal(
             .outcomeUnknown,
             cause: "The result of the request is unknown. \(SentenceText.of(cause))",
-            cure: "Check whether the change was made, or send the request again with the same \(APIHeader.idempotencyKey).")
+            cure: """
+                Check whether the change was made. If you call the API directly, it is safe to repeat the request with the same \
+                \(APIHeader.idempotencyKey).
+                """)
     }
 
     /// Writes a command, and answers from the state after it. This server has already applied the command, so no further message is needed.
@@ -119,7 +122,7 @@ extension PoolAPI {
     /// The refusal for a successful write whose object no longer exists.
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "Your change succeeded (log index \(index)), but the item that you changed has been deleted since.",
+            .gone, cause: "Your change succeeded (log index \(index)), but the object was deleted afterwards.",
             cure: "To see who deleted it, send GET /v1/events?since=\(index).")
     }
 

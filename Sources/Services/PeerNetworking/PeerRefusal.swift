@@ -25,14 +25,14 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
         case .notAMember(let server): "the other side (server number \(server)) is not a current member of the pool"
-        case .anotherServer(let name): "its address leads to server \(name) instead"
+        case .anotherServer(let name): "another server (\(name)) answers at that address"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, _):
-            "an earlier `ovm pool recover` has excluded the local server from the pool"
+            "somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let this server connect"
         case .anotherGeneration(false, let name):
             """
-            server \(name) was excluded from the pool by an earlier `ovm pool recover`. The log on \(name) explains how that server can \
-            join again: `journalctl -u ovm-agent`
+            somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let \(name) connect. The log on \(name) \
+            explains how that server can join again: `journalctl -u ovm-agent`
             """
         case .replaced: "a newer connection took its place"
         case .frameTooLong(let length, let limit):

@@ -142,8 +142,8 @@ extension PoolRecover {
     /// The advice after the operator has not confirmed, or if there is no terminal to ask on.
     package var unconfirmed: String {
         """
-        Nothing was changed, because you did not confirm the recovery. Recover the pool only if at least half of the voting servers are \
-        permanently lost. To confirm, repeat the command with `--yes \(poolName)`.
+        Nothing was changed, because you did not confirm the recovery. Recover the pool only if at least half of the voting servers (the \
+        servers that elect the master) are permanently lost. To confirm, repeat the command with `--yes \(poolName)`.
         """
     }
 

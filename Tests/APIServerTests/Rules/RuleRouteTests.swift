@@ -157,7 +157,10 @@ struct RuleRouteTests {
                 [
                     BrokenRuleDocument(
                         rule: "apart",
-                        message: "Choosing beta breaks the soft rule \"apart\". That rule asks to keep the machine apart from web01.")
+                        message: """
+                            Choosing beta breaks the soft rule "apart". That rule says that this machine should not share a server with \
+                            web01.
+                            """)
                 ],
             ])
     }

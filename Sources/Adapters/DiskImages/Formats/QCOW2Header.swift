@@ -50,7 +50,7 @@ enum QCOW2Header {
     private static func checkFeatures(_ image: ForeignBytes) throws(VolumeError) -> Int64 {
         let fields = Fields(bytes: try image.bytes(at: 0, count: longBytes), order: .big)
         let features: UInt64 = fields.number(at: 72)
-        guard features & externalData == 0 else { throw image.refusal("is incomplete without a separate data file", flatten) }
+        guard features & externalData == 0 else { throw image.refusal("keeps its data in a separate file", flatten) }
         guard features & corrupt == 0 else {
             throw image.refusal(
                 "is marked as damaged", "Repair it on your computer with `qemu-img check -r all FILE`, then upload it again.")
@@ -73,7 +73,7 @@ enum QCOW2Header {
             let type: UInt32 = fields.number(at: offset)
             let length = Int(fields.number(at: offset + 4, as: UInt32.self))
             guard type != 0 else { return }
-            guard type != dataFileExtension else { throw image.refusal("is incomplete without a separate data file", flatten) }
+            guard type != dataFileExtension else { throw image.refusal("keeps its data in a separate file", flatten) }
             guard length <= cluster.count - offset - 8 else { throw damaged }
             offset += 8 + (length + 7) / 8 * 8
         }

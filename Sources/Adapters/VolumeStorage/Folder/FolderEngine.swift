@@ -95,9 +95,9 @@ struct FolderEngine: FileEngine {
         guard let file = VolumeFile(file) else {
             throw .other(
                 """
-                "\(file)" is not a valid path for a disk or an ISO file. Use a relative path such as disks/web01.img, with at most \
-                \(VolumeFile.deepest) parts of at most \(VolumeFile.longestName) bytes each. No part may be empty, begin with a dot, or \
-                contain control characters.
+                "\(file)" is not a valid path for a disk or an ISO file. Use a relative path such as disks/web01.img. The path can be at \
+                most \(VolumeFile.deepest) levels deep. Each name in it must have 1 to \(VolumeFile.longestName) bytes, no leading dot and \
+                no control characters.
                 """
             )
         }

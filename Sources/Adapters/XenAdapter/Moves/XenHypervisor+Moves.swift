@@ -57,7 +57,7 @@ extension XenHypervisor {
         guard try !isSuspended(domain, what, context) else {
             throw XenFailure(
                 what,
-                reason: "The guest has been frozen since an earlier attempt to migrate or suspend it. Only a running guest can migrate.")
+                reason: "An earlier migration or suspend has left the guest frozen. Only a running guest can migrate.")
         }
         // Write this mark before the guest is suspended. If the agent ended in between, the guest would show as paused and nobody would
         // resume it. The mark stays after a failure: the guest may still suspend itself after libxl has stopped waiting.

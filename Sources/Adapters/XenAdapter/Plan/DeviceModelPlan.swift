@@ -19,7 +19,7 @@ package struct DeviceModelPlan: Hashable, Sendable {
             "disk", element: index,
             """
             The device model (QEMU) runs as root, without restrictions, because of the disk \(disks[index].device) (backend qdisk). QEMU \
-            needs these rights for network disks, for shared disks, and for all formats except raw.
+            must run this way for network disks, for shared disks, and for all formats except raw.
             """)
     }
 }

@@ -109,7 +109,7 @@ package struct HardwarePlan: Hashable, Sendable {
         if !screens.framebuffers.isEmpty {
             keys.warn(
                 "vfb",
-                "The key `vfb` is ignored, because `sdl` or a `vnc*` key already defines a screen. An hvm machine has only one screen.")
+                "The key `vfb` is ignored, because an hvm machine has only one screen. Other SDL or VNC settings already define it.")
         }
         return screens.top
     }

@@ -39,7 +39,7 @@ extension XenHypervisor {
     func settleDisks(of domain: UInt32) throws(XenFailure) {
         let record = DiskRecord(try XenStore(library))
         for disk in record.disks(of: domain).sorted(by: { $0.key < $1.key }) {
-            try settle(disk.value, "sync the disks of domain \(domain), which has stopped")
+            try settle(disk.value, "flush the disks of domain \(domain), which has stopped")
         }
         record.remove(domain)
     }

@@ -67,8 +67,8 @@ extension XenHypervisor {
             do throws(XenFailure) { return try remove(path, what) } catch {
                 log.warning(
                     """
-                    The suspend was abandoned, but the guest is still frozen. Before the guest may continue, the agent must delete the \
-                    memory image. \(error.reason) The agent will retry the deletion.
+                    An unfinished suspend has left a memory file behind. The guest stays frozen until the agent has deleted that file. \
+                    \(error.reason) The agent will retry the deletion.
                     """
                 )
                 sleep(10)

@@ -83,7 +83,7 @@ package final class XenHypervisor: HypervisorPort {
         do throws(CallEnd) {
             let roots = try await rootLookers.run(
                 patience: Self.storagePatience, slowness: Self.slowness,
-                onSlow: warn("read the storage at \(paths.joined(separator: ", "))")
+                onSlow: warn("check its storage folders (\(paths.joined(separator: ", ")))")
             ) { StorageRootReading.read(paths, former: former) + StorageDevices().read(below: paths) }
             memory.withLock {
                 $0.storageRoots = roots
@@ -129,7 +129,7 @@ package final class XenHypervisor: HypervisorPort {
             }
         let result = await run(what, on: threads) { context throws(XenFailure) in try self.outcome(of: operation, context) }
         guard case .destroy(let domain) = operation, result == .done else { return result }
-        return await run("sync the disks of domain \(domain)", on: settlers) { _ throws(XenFailure) in
+        return await run("flush the disks of domain \(domain)", on: settlers) { _ throws(XenFailure) in
             try self.settleDisks(of: domain)
             return .done
         }
@@ -208,7 +208,7 @@ extension CallEnd {
         switch self {
         case .refused: .unreachable(reason: "The agent's earlier calls to Xen are stuck.", advice: XenHypervisor.checkXen)
         case .timedOut: .unreachable(reason: "Xen took too long to \(what).", advice: XenHypervisor.checkXen)
-        case .cancelled: .unreachable(reason: "The agent cancelled its request to \(what).")
+        case .cancelled: .unreachable(reason: "The agent was interrupted while it tried to \(what).")
         }
     }
 }

@@ -7,7 +7,7 @@ extension DiskSpecificationReader {
 
     mutating func setTarget(_ value: Substring) throws(DomainConfigurationError) {
         // A named target may follow an empty one.
-        if given.contains(.target) && !disk.target.isEmpty && disk.target != value { throw refuseSecond("target", value) }
+        if given.contains(.target) && !disk.target.isEmpty && disk.target != value { throw refuseSecond("target path", value) }
         given.insert(.target)
         disk.target = String(value)
     }

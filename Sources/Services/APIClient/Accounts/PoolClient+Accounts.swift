@@ -17,8 +17,8 @@ extension PoolClient {
         guard let own = try await accounts().accounts.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
-                    The command needs the name of an account, because you are using the server's own credentials, not an account. The \
-                    command's --help shows how to add the name. `ovm account ls` lists the accounts.
+                    You are using the server's credentials, so you have no account of your own. Add the name of an account to the command \
+                    (see --help). `ovm account ls` lists the accounts.
                     """)
         }
         return own

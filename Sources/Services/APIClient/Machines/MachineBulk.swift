@@ -55,7 +55,13 @@ package enum MachineBulk {
     }
 
     /// The line after an operation of which some parts failed. Each failure was printed before.
-    package static func summary(failures: Int, of count: Int) -> String {
+    ///
+    /// - Parameter unknown: how many of the failures have an unknown result. These operations may have succeeded.
+    package static func summary(failures: Int, unknown: Int = 0, of count: Int) -> String {
+        guard unknown == 0 else {
+            let failed = failures > unknown ? " The operation failed for \(failures - unknown)." : ""
+            return "The result is unknown for \(unknown) of \(count) virtual machines.\(failed) See the reasons above."
+        }
         let all = count == 2 ? "both" : "all \(count)"
         guard failures < count else { return "The operation failed for \(all) virtual machines. See the reasons above." }
         return

@@ -149,10 +149,10 @@ package struct PoolFile: Codable, Hashable, Sendable {
             return "a token in the file is empty, too long or has invalid characters"
         }
         for server in servers where NetworkAddress(server.query) == nil {
-            return "in each entry of `servers`, the value of `query` must be an address of the form HOST:PORT"
+            return "each entry in `servers` needs a field `query` with the server's address (HOST:PORT)"
         }
         for server in servers where SHA256Digest(hexadecimal: server.key) == nil {
-            return "in each entry of `servers`, the value of `key` must be 64 hexadecimal digits"
+            return "each entry in `servers` needs a field `key` with 64 hexadecimal digits"
         }
         return nil
     }

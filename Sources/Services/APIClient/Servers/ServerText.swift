@@ -90,9 +90,9 @@ package enum ServerText {
         if let cure = server.obstacle {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
             for machine in machines { table.add([machine.name, machine.status]) }
-            let status = server.status == "dead" ? "declared dead" : server.status
+            let status = server.status == "dead" ? "was declared dead earlier" : "is also \(server.status)"
             let text =
-                "\(name) is now in maintenance. Its virtual machines cannot migrate, because \(name) is also \(status). \(cure)"
+                "\(name) is now in maintenance. Its virtual machines cannot migrate, because \(name) \(status). \(cure)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
         var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true), .init("FITS ON ANOTHER SERVER")])

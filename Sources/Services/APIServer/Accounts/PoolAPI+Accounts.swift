@@ -124,8 +124,9 @@ extension PoolAPI {
         let bounds = PoolLimits.accountLifetimeMilliseconds
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
+            let lifetime = seconds > 86_400 && seconds.isMultiple(of: 86_400) ? "\(seconds / 86_400) days" : "\(seconds) seconds"
             throw APIRefusal(
-                .badRequest, cause: "\(subject) cannot have a lifetime of \(seconds) seconds.",
+                .badRequest, cause: "\(subject) cannot have a lifetime of \(lifetime).",
                 cure: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
         }
         return milliseconds

@@ -81,7 +81,9 @@ struct EventFeed: Sendable {
         guard !list.events.isEmpty else { return }
         var text =
             list.tagsMissingThrough.map {
-                ": this stream is incomplete. The pool no longer stores the oldest events about tags (up to number \($0)).\n\n"
+                """
+                : this stream is incomplete. The pool has deleted old events about tag changes (index \($0) and lower).\n\n
+                """
             } ?? ""
         for (position, event) in list.events.enumerated() {
             // Only the last event of an index has the index as its ID. A client that resumes from it has received all events of the index.

@@ -95,7 +95,8 @@ struct EventFilter: Sendable {
         // The commands are named `disk` and `iso`, so operators try these kinds first.
         let meansVolume = kinds == objectKinds && ["disk", "iso"].contains(read.kind)
         throw APIRefusal(
-            .badRequest, cause: "The \(name) filter \(APIRefusal.shown(text)) is invalid.",
+            .badRequest,
+            cause: "\(APIRefusal.shown(text)) is not a valid filter for \(name == "object" ? "the object" : "the author") of events.",
             cure: meansVolume
                 ? "For a disk or an ISO file, use volume/NAME, such as volume/data."
                 : "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")

@@ -82,7 +82,9 @@ struct JoinReading: Sendable {
         guard let bytes = Base64URL.decode(text), bytes.count == 32 else {
             throw .badField(
                 "signingRequestCode", text,
-                expected: "the HMAC-SHA-256 of the signing request, in base64url. Compute the HMAC with the join token's secret")
+                expected: """
+                    an HMAC-SHA-256 in base64url. Compute it from the certificate signing request, with the join token's secret as key
+                    """)
         }
         return bytes
     }

@@ -32,7 +32,7 @@ extension PoolAPI {
         guard declaration.session > 0 else {
             throw APIRefusal(
                 .badRequest, cause: "The field `session` in the request cannot be 0.",
-                cure: "Use the value that `GET /v1/servers/NAME` shows as `session.number`.")
+                cure: "Send `GET /v1/servers/NAME`, and copy `session.number` from the answer.")
         }
         let written = try await write(
             .server(try Self.server(request), .declareDead(SessionNumber(declaration.session))), for: request, body: body)

@@ -45,8 +45,8 @@ extension PoolView {
         case .blocked: server.obstacle
         case .dead where server.mustJoinAgain:
             """
-            An earlier `ovm pool recover` has excluded server \(server.name) from the pool. Run `ovm server remove \(server.name)`. \
-            Then the server can join again with an empty data directory.
+            Somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let \(server.name) connect. Run `ovm server \
+            remove \(server.name)`. Then the server can join again with an empty data directory.
             """
         case .dead:
             """

@@ -63,7 +63,7 @@ struct AdoptionPlan: Sendable {
     private static func explanation(of fault: UnusableFile.Fault) -> String {
         switch fault {
         case .link:
-            "It is a symbolic link. If its target is in another repository, adopt that repository to bring the target into the pool."
+            "It is a symbolic link. If the link points to a file in another repository, adopt that repository instead."
         case .special: "It is not a regular file."
         case .badName: "Its name has control characters (shown as ?), or is too long. Rename the file, then try again."
         case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."

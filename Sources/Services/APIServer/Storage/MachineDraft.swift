@@ -198,7 +198,7 @@ private struct VolumeNames: Sendable {
         throw APIRefusal(
             .conflict,
             cause:
-                "The pool cannot name the new disk, because it found no free name of the form \"\(beginning)-\(word)NUMBER\".",
+                "The pool found no free name for the new disk. It tried \"\(beginning)-\(word)\" with a number at the end.",
             cure: "Delete a disk with such a name if you no longer need it. `ovm disk ls` lists the disks.")
     }
 }

@@ -139,7 +139,7 @@ struct VolumeReading: Hashable, Sendable {
         // A checksum that nobody checks would be worse than none.
         if wanted.sha256 != nil, wanted.url == nil {
             throw .stray(
-                "sha256", with: "`url`", cure: wanted.upload == nil ? nil : "For an upload, put `sha256` inside the object `upload`.")
+                "sha256", with: "`url`", cure: wanted.upload == nil ? nil : "For an upload, use the field `upload.sha256` instead.")
         }
         if wanted.member != nil, wanted.importFrom == nil { throw .stray("member", with: "`importFrom`") }
         let given = origins.compactMap { $0 }

@@ -31,7 +31,7 @@ extension DemoPool {
         if let task = created.task { try await awaitTask(task, of: source) }
         let request = CreateTemplateRequest(name: template, description: "A simulated Linux", fromMachine: source)
         _ = try await post(TemplateDocument.self, "/v1/templates", request)
-        _ = try await wait(for: "the template \(template)") {
+        _ = try await wait(for: "the template \"\(template)\"") {
             try await self.get(TemplateDocument.self, "/v1/templates/\(template)").status == "ready" ? true : nil
         }
         _ = try await ask(DoneDocument.self, .keyed(.DELETE, "/v1/vms/\(source)?disks=true", reason: "demo"))

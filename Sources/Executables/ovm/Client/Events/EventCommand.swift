@@ -51,7 +51,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. The pool no longer stores the oldest events about tags (up to number \(index)).\n
+                        This list is incomplete. The pool has deleted old events about tag changes (index \(index) and lower).\n
                         """
                     )
                 }

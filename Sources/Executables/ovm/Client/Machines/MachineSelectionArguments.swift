@@ -84,7 +84,7 @@ extension MachineBulk {
             try console.show(document) { MachineText.table(of: document.machines) }
         }
         guard !statuses.isEmpty else { return }
-        Console.complain(summary(failures: statuses.count, of: names.count))
+        Console.complain(summary(failures: statuses.count, unknown: statuses.count { $0 == 4 }, of: names.count))
         // 3 means that nothing was changed at all.
         let isUntouched = statuses.count == names.count && Set(statuses) == [3]
         throw ExitCode(statuses.contains(4) ? 4 : isUntouched ? 3 : 1)

@@ -118,7 +118,7 @@ struct MachinePartsArguments: ParsableArguments {
                 """
                 With --template, the new machine gets a copy of each template disk. The first --disk sets the size of the first copy, the \
                 second --disk sets the size of the second, and so on. If you give more sizes than the template has disks, each extra size \
-                adds an empty disk. List new disks first (--disk 40G), then existing disks (--disk data).
+                adds an empty disk. Put all sizes (--disk 40G) before the names of existing disks (--disk data).
                 """,
             valueName: "size"),
         completion: .diskNames)
@@ -239,7 +239,9 @@ struct NewMachine {
     /// Waits until the pool has started the virtual machine by itself. Each reason for a delay is printed once.
     private func started(_ client: PoolClient) async throws -> MachineDocument {
         let name = made.machine.name
-        return try await Interruption.explained(by: "The pool is still starting \(name). `ovm vm show \(name)` shows its status.") {
+        return try await Interruption.explained(
+            by: "The command was interrupted. The pool continues to start \(name). `ovm vm show \(name)` shows its status."
+        ) {
             let begin = ContinuousClock.now
             var shown: String?
             while true {

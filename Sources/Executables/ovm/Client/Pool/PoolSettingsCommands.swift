@@ -40,7 +40,7 @@ struct PoolSetCommand: AsyncParsableCommand {
 
             By default, only administrators can attach files from outside the pool's repositories as disks. Use --allow-disk-path to open \
             a folder to accounts with the role `user` or `manager`. These accounts can then read and overwrite every file in the folder, \
-            so store nothing private there. The folder must be inside a storage folder that `ovm server show` lists.
+            so store nothing private there.
 
             Use --disallow-disk-path to withdraw this permission. Disks that are already attached stay attached.
 

@@ -14,8 +14,8 @@ struct RuleCommand: AsyncParsableCommand {
             Rules are hard by default: the pool never chooses a server that would break a hard rule. A soft rule is only a preference: the \
             pool chooses a server that breaks as few soft rules as possible.
 
-            The members of an affinity rule can already be on several servers. The pool then accepts each of these servers. To bring the \
-            members together, run `ovm vm migrate NAME --to SERVER`.
+            A new affinity rule does not bring together machines that already run on different servers. To move each machine to the right \
+            server, run `ovm vm migrate NAME --to SERVER`.
 
               ovm rule add spread-web --anti-affinity --tag role=web
               ovm rule add shop --affinity --soft --vm shop01,shop-db
