@@ -197,7 +197,8 @@ struct ReconciliationTests {
 
         let ended = try next.machine(machine)
         #expect(ended.status == .poweredOff)
-        #expect(ended.cause.contains("The guest did not start, because the server's agent exited or lost contact with the pool."))
+        #expect(
+            ended.cause.contains("An attempt to start the guest failed, because the server's agent exited or lost contact with the pool."))
         #expect(ended.placement == nil)
     }
 

@@ -60,7 +60,7 @@ struct FormatTests {
 
         for (name, message) in [
             ("backing.qcow2", "depends on a backing file, disk.raw. Run `qemu-img convert -O qcow2 FILE new.qcow2` on a computer"),
-            ("data.qcow2", "is incomplete without a separate data file. Run"),
+            ("data.qcow2", "keeps its data in a separate file. Run"),
             ("child.vmdk", "depends on a parent VMDK file. Run `qemu-img convert -O qcow2 DISK.vmdk new.qcow2` on a computer"),
             ("flat.vmdk", "is one of several files of a VMDK disk. Run"),
             ("parts.vmdk", "is one of several files of a VMDK disk. Run"),

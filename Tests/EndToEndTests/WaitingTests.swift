@@ -19,7 +19,7 @@ struct WaitingTests {
 
         let stop = try pool.scene.launch(["vm", "stop", "web01", "--pool", file])
         try pool.scene.eventually("the cause of the delay") {
-            try String(contentsOfFile: stop.output + ".err", encoding: .utf8).contains("as soon as server \(server) is reachable again.")
+            try String(contentsOfFile: stop.output + ".err", encoding: .utf8).contains("as soon as the server is back.")
         }
         stop.process.interrupt()
         let ended = try pool.scene.end(of: stop)

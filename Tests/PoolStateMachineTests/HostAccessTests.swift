@@ -149,6 +149,16 @@ struct HostAccessTests {
         if case .refused(let refusal) = outcome { #expect(refusal.message.contains(advice), "\(refusal.message)") }
     }
 
+    @Test("the event of a withdrawal says if another released folder keeps the path open")
+    func reportsOpenPath() throws {
+        var (scene, _) = try users(["/OVS/users", "/OVS/users/anna"])
+
+        scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users/anna"])))
+
+        #expect(scene.state.settings.releasedPaths == ["/OVS/users"])
+        #expect(scene.state.events.events.last?.text.contains("Users can still use it") == true)
+    }
+
     @Test("released paths are stored in their shortest spelling, and each change is an event")
     func storesPaths() throws {
         var (scene, _) = try users(["/OVS//users/", "/dev/./mapper"])

@@ -109,7 +109,7 @@ struct RuleTests {
             placed.text.hasSuffix(
                 """
                  No other server is suitable. Choosing alpha breaks the soft rule "spread". That rule says that this machine should not \
-                 share a server with a.
+                share a server with a.
                 """))
     }
 
@@ -122,7 +122,7 @@ struct RuleTests {
         for machine in machines { try scene.start(machine) }
 
         let texts = scene.state.events.events.filter { $0.kind == "vm-placed" }.map(\.text)
-        #expect(texts.first?.contains("on server alpha. That server is tied for the most free resources (alpha ") == true)
+        #expect(texts.first?.contains("on server alpha. No other suitable server has more free resources (alpha ") == true)
         #expect(texts.last == "Virtual machine b will start on server alpha. That server fits the placement rules best.")
     }
 

@@ -190,7 +190,7 @@ struct SuspendTests {
         #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
         #expect(
             machine.cause.contains(
-                "A file with the machine's old memory may be left on the shared storage /OVS. "
+                "The file with its saved memory might still be on the shared storage /OVS. "
                     + "Server beta was removed from the pool before it could delete that file."))
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -227,7 +227,7 @@ struct SuspendTests {
         pool.scene.open(server, boot: 9)
 
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("The next start will boot the guest"))
+        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("the next start will boot the guest"))
         _ = try pool.scene.start(pool.id)
         #expect(try pool.machine.placement?.image == nil)
     }

@@ -77,7 +77,7 @@ import Testing
 
         #expect(server.host.domainReports.map(\.state) == [.paused])
         let cause = try scene.machine("vm0").cause
-        #expect(cause.contains("The guest did not start, because the server's agent exited or lost contact with the pool."))
+        #expect(cause.contains("An attempt to start the guest failed, because the server's agent exited or lost contact with the pool."))
         #expect(scene.report.counts.starts == 0)
         #expect(scene.report.violations == [])
     }

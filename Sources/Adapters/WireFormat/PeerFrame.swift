@@ -67,7 +67,7 @@ package enum PeerFrameCoding {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
             throw WireError(
-                "This server's version of ovm is too old for some data in the message. Update ovm on this server.")
+                "The message has data from a newer version of ovm, which this server cannot pass on. Update ovm on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

@@ -213,7 +213,7 @@ extension MachineDump {
         switch result {
         case .dumped(let path): self = .made(path: path)
         case .failed(let cause): self = .failed(cause: cause)
-        case .done: self = .failed(cause: "The hypervisor did not report the path of the dump.")
+        case .done: self = .failed(cause: "The hypervisor reported no error, but it named no dump file.")
         }
     }
 }

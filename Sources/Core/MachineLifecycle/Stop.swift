@@ -43,9 +43,9 @@ extension VirtualMachine {
         return Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(operation.participle), because it \(status.predicate). A \
-            \(operation == .start ? "start" : "stop") would lose its saved memory. \(advice), or discard the saved memory with a forced \
-            stop (`ovm vm stop \(name) --force`).
+            Virtual machine \(name) cannot be \(operation.participle), because it \(status.predicate). \
+            \(operation == .start ? "Starting" : "Stopping") it now would discard its saved memory. \(advice), or discard the saved memory \
+            with a forced stop (`ovm vm stop \(name) --force`).
             """)
     }
 
@@ -67,7 +67,7 @@ extension VirtualMachine {
         guard case .deletingImage(let image, _) = phase else { return step }
         step.forgetImage(
             """
-            A file with the machine's old memory may be left on \(image.storage(servers)). Server \(servers[image.server].name) \(event) \
+            The file with its saved memory might still be on \(image.storage(servers)). Server \(servers[image.server].name) \(event) \
             before it could delete that file.
             """
         )

@@ -155,7 +155,7 @@ extension PlacementRefusal {
                 """
         case .diskElsewhere(let path, _):
             return """
-                \(Self.adviceAboutSharing(path)) If you have copied the disk to another server instead, run `ovm vm set \(machine) \
+                \(Self.adviceAboutSharing(path)) If you have a copy of the disk on another server, run `ovm vm set \(machine) \
                 --preferred SERVER` with the name of that server. The machine then starts only there.
                 """
         case .diskServerUnknown(let path):
@@ -270,16 +270,5 @@ struct DiskContest: Hashable, Sendable {
         case .identified?: hasSeveralIdentities
         case .network?, nil: false
         }
-    }
-}
-
-extension String {
-    /// The text as one word of a shell's command line.
-    fileprivate var shellWord: String {
-        let isPlain = utf8.allSatisfy { byte in
-            UInt8(ascii: "a")...UInt8(ascii: "z") ~= byte || UInt8(ascii: "A")...UInt8(ascii: "Z") ~= byte
-                || UInt8(ascii: "0")...UInt8(ascii: "9") ~= byte || "/._-:@%+,=".utf8.contains(byte)
-        }
-        return isPlain ? self : "'\(split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#))'"
     }
 }

@@ -123,8 +123,8 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                This difference matters only for a migration, not for a start. Stop the machine (`ovm vm stop \(machine)`) and start it \
-                again (`ovm vm start \(machine)`). The pool then chooses a server again.
+                To avoid this problem, restart the machine instead of migrating it. Stop the machine (`ovm vm stop \(machine)`) and start \
+                it again (`ovm vm start \(machine)`). The pool then chooses a server again.
                 """
         case .storageNotShared:
             return "To migrate \(machine), first replace its local disks with copies in a shared repository."

@@ -12,12 +12,12 @@ extension PlacementDecision {
             return theirs < ours || theirs == ours && other.free > chosen.free
         }
         if let name = better?.verdict.name {
-            return "The pool skipped server \(name), because \(name) is busy with other starts or has already failed to start this machine"
+            return "The pool skipped server \(name). Either \(name) is busy starting other machines, or an earlier attempt there failed"
         }
         if others.contains(where: { $0.free > chosen.free }) { return "That server fits the placement rules best" }
         let figures = suitable.prefix(4).map { "\($0.verdict.name) \($0.free / 10_000) % free" }.joined(separator: ", ")
         return others.contains { $0.free == chosen.free }
-            ? "That server is tied for the most free resources (\(figures))"
+            ? "No other suitable server has more free resources (\(figures))"
             : "That server has the most free resources (\(figures))"
     }
 }

@@ -60,7 +60,7 @@ extension MachineStopReason {
         case .crashed: "The guest crashed."
         case .vanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why."
         case .startFailed: "The start failed."
-        case .startInterrupted: "The guest did not start, because the server's agent exited or lost contact with the pool."
+        case .startInterrupted: "An attempt to start the guest failed, because the server's agent exited or lost contact with the pool."
         }
     }
 }

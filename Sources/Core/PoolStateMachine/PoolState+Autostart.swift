@@ -119,7 +119,7 @@ extension PoolState {
             case .ready, .resizing: continue
             case .making(let task):
                 return "The virtual machine will start when its \(volume.mention) is ready. `ovm task watch \(task)` shows the progress."
-            case .deleting: return "\(volume.subject) of the virtual machine is being deleted."
+            case .deleting: return "The virtual machine cannot start, because its \(volume.mention) is being deleted."
             case .failed(let cause): return "\(volume.subject) of the virtual machine could not be created. \(cause)"
             }
         }

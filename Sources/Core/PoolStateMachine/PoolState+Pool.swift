@@ -123,9 +123,9 @@ extension PoolState {
                 """
             )
         }
-        for path in change.unreleasedPaths { try requireReleased(StoragePath.normalized(path)) }
         let count = change.releasedPaths.count + change.unreleasedPaths.count
         let present = Self.paths(settings.releasedPaths, adding: change.releasedPaths, removing: change.unreleasedPaths)
+        for path in change.unreleasedPaths { try requireReleased(StoragePath.normalized(path), remaining: present) }
         guard max(count, present.count) <= PoolLimits.releasedPaths else {
             throw Refused(
                 .invalidValue,
@@ -137,18 +137,18 @@ extension PoolState {
     }
 
     /// Without this refusal, a wrong path would look like success, and the real folder would stay open.
-    private func requireReleased(_ path: String) throws(Refused) {
+    private func requireReleased(_ path: String, remaining: [String]) throws(Refused) {
         guard !settings.releasedPaths.contains(path) else { return }
-        guard let folder = settings.releasedPaths.first(where: { StoragePath.isBelow(path, $0) }) else {
+        guard let folder = remaining.first(where: { StoragePath.isBelow(path, $0) }) else {
             throw Refused(
                 .invalidValue,
-                "\(PoolLimits.bounded(path)) is not in the list of user disk paths. Run `ovm pool settings` to see the list.")
+                "\(PoolLimits.bounded(path)) is not one of the allowed paths. Run `ovm pool settings` to see these paths.")
         }
         throw Refused(
             .invalidValue,
             """
             \(PoolLimits.bounded(path)) is inside the allowed folder \(PoolLimits.bounded(folder)). You can only disallow the whole \
-            folder: `ovm pool set --disallow-disk-path \(PoolLimits.bounded(folder))`.
+            folder: `ovm pool set --disallow-disk-path \(PoolLimits.bounded(folder).shellWord)`.
             """)
     }
 
@@ -182,7 +182,7 @@ extension PoolState {
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append("The pool setting `--voter-replacement` was changed from \(before) s to \(now) s.")
+            texts.append("The pool now waits \(now) s before it replaces an unreachable voting server (before: \(before) s).")
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")
@@ -195,6 +195,14 @@ extension PoolState {
                 "Accounts with the role `user` or `manager` are now allowed to use the files in \(PoolLimits.bounded(path)) as disks.")
         }
         for path in former.releasedPaths where !settings.releasedPaths.contains(path) {
+            if settings.releasedPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
+                texts.append(
+                    """
+                    \(PoolLimits.bounded(path)) was removed from the user disk paths. Users can still use it, because it is inside another \
+                    allowed folder.
+                    """)
+                continue
+            }
             texts.append(
                 "Accounts with the role `user` or `manager` are no longer allowed to use the files in \(PoolLimits.bounded(path)) as disks."
             )

@@ -45,7 +45,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). That works only for \(other). Set the request's field `kind` to \
+            \(kind.subject(name)) cannot be \(deed). Only \(other) can be \(deed). Set the request's field `kind` to \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }
@@ -64,6 +64,7 @@ extension PoolState {
         let original = try original(reference, entry)
         let disks: [VolumeKind] = [.disk, .templateDisk]
         let isSameSort = disks.contains(original.kind) ? disks.contains(definition.kind) : original.kind == definition.kind
+        try require(definition.kind, among: disks + [.iso], of: definition.name, "created as a copy")
         guard isSameSort, original.kind != .package else {
             throw Refused(
                 .invalidValue,

@@ -149,7 +149,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                You cannot \(failure) \(volume.mention), because the disk is part of template "\(template.name)". \
+                \(volume.subject) is part of template "\(template.name)", so you cannot \(failure) this disk alone. \
                 \(advice) instead: `ovm template approve \(template.name)\(option)`.
                 """)
         }

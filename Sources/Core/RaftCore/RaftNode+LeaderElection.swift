@@ -389,7 +389,10 @@ extension RaftNode {
         guard configuration.allVoters != [id] else {
             let fault = "This server cannot write to its data directory, because the disk does not respond."
             return effects.append(
-                .notice("\(fault) This is the only voting server, so no other server can take over as master. Check the disk."))
+                .notice(
+                    """
+                    \(fault) This server is the master, and the pool has no other voting server that could take over. Check the disk.
+                    """))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else {
             return stepDown(because: "its local disk has stopped responding")

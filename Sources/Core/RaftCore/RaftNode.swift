@@ -237,7 +237,7 @@ extension RaftNode {
         }
         switch message.body {
         case .preVoteRequest(let lastIndex, let lastTerm), .voteRequest(let lastIndex, let lastTerm, _):
-            return isWithinBounds(lastIndex) && lastTerm < message.term ? nil : "the last log entry is out of range"
+            return isWithinBounds(lastIndex) && lastTerm < message.term ? nil : "the sender's log position is out of range"
         case .append(let previousIndex, let previousTerm, let entries, let commit):
             guard isWithinBounds(previousIndex), isWithinBounds(commit) else { return "the log index is out of range" }
             return faultInEntries(entries, after: previousIndex, previousTerm, leaderTerm: message.term)
@@ -247,9 +247,9 @@ extension RaftNode {
         case .heartbeat(let commit, _): return isWithinBounds(commit) ? nil : "the commit index is out of range"
         case .snapshotPart(let index, let snapshotTerm, let configuration, let offset, let totalSize, let data):
             guard index > .zero, isWithinReach(index), snapshotTerm <= message.term else {
-                return "its copy of the pool's data has an invalid log position"
+                return "the enclosed copy of the pool's data has an invalid log position"
             }
-            guard !configuration.voters.isEmpty else { return "its copy of the pool's data lists no voting server" }
+            guard !configuration.voters.isEmpty else { return "the enclosed copy of the pool's data has no voting server" }
             return faultInPart(offset: offset, totalSize: totalSize, count: data.count)
         case .entriesLost(let matchIndex): return isWithinBounds(matchIndex) ? nil : "the log index is out of range"
         case .readIndexAnswer(_, let index): return isWithinBounds(index) ? nil : "the log index is out of range"

@@ -16,8 +16,8 @@ struct StorageWorker: Sendable {
         guard let volumes else {
             return .failed(
                 cause: """
-                    The server that received this task cannot manage storage. Add a server that has the role `utility`: `ovm pool \
-                    token create --role utility`.
+                    The server that received this task cannot manage storage. Add a server that has the role `utility`. To begin, create a \
+                    join token: `ovm pool token create --role utility`.
                     """)
         }
         return await withTaskGroup(of: StorageOperationResult?.self) { group in

@@ -217,7 +217,7 @@ extension PeerNetwork: TransferPort {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
                 network.refuse(
-                    id, stream, "The agent did not get ready to receive the virtual machine within \(patience.components.seconds) s.")
+                    id, stream, "After \(patience.components.seconds) s, it was still not ready to receive the virtual machine.")
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

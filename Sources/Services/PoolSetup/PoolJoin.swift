@@ -153,7 +153,7 @@ package struct PoolJoin: Sendable {
                 certificate.belongs(to: attempt.key), certificate.identity?.serverID == answer.serverID
             else {
                 throw SetupError.invalid(
-                    cause: "The pool's answer does not match the join token.",
+                    cause: "The answer could not be verified with the join token.",
                     cure: "The answer may come from an impostor. Create a new token on a server that you trust, then join again."
                 )
             }

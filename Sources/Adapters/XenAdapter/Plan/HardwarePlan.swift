@@ -109,7 +109,9 @@ package struct HardwarePlan: Hashable, Sendable {
         if !screens.framebuffers.isEmpty {
             keys.warn(
                 "vfb",
-                "The key `vfb` is ignored, because an hvm machine has only one screen. Other SDL or VNC settings already define it.")
+                """
+                The key `vfb` is ignored, because an hvm machine has only one screen. Other SDL or VNC settings already define that screen.
+                """)
         }
         return screens.top
     }

@@ -33,7 +33,7 @@ struct InterfaceSpecificationReader {
             let subject = "The interface parameter \(DisplayText.quoted(entry.key))"
             guard DiskSpecificationReader.isName(entry.key[...]) else {
                 throw refusal(
-                    cause: "\(DisplayText.quoted(entry.key)) is not the name of an interface parameter.",
+                    cause: "The parameter name \(DisplayText.quoted(entry.key)) is not valid for a network interface.",
                     cure: "Use a name such as `bridge` or `mac`.")
             }
             guard !value.utf8.contains(UInt8(ascii: ",")) else {

@@ -32,7 +32,7 @@ extension ConfigurationParser {
                 hasComma = true
             } else if !scanner.isAt(end) {
                 try refuseUnclosed(openedAt: opening)
-                throw refuseAfterValue(cure: "A comma or a closing \"\(end)\" is missing before it.")
+                throw refuseAfterValue(cure: "Write a comma or a closing \"\(end)\" here.")
             }
         }
     }

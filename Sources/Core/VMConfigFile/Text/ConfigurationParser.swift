@@ -58,7 +58,7 @@ struct ConfigurationParser {
         if scanner.skip(";") { return }
         throw refuseAfterValue(
             cure: """
-                If this is part of a number, write the number with digits only (memory is in MiB). If it begins another setting, move that \
+                If this is a unit, remove it: numbers have only digits, and memory is in MiB. If it begins another setting, move that \
                 setting to its own line.
                 """)
     }

@@ -17,8 +17,8 @@ extension PoolClient {
         guard let own = try await accounts().accounts.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
-                    You are using the server's credentials, so you have no account of your own. Add the name of an account to the command \
-                    (see --help). `ovm account ls` lists the accounts.
+                    You are not logged in with an account, so ovm does not know which account you mean. Add the name of an account to the \
+                    command (see --help). `ovm account ls` lists the accounts.
                     """)
         }
         return own

@@ -32,13 +32,23 @@ package enum PoolText {
     }
 
     /// The warning for a user disk path that is outside the storage of all servers. The pool accepts it, because storage can come later.
-    package static func warning(ofDiskPath path: String, on servers: [ServerDocument]) -> String? {
+    package static func warning(ofAllowed path: String, on servers: [ServerDocument]) -> String? {
         let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path)
         guard !roots.contains(where: { StoragePath.isAt(path, orBelow: $0) || StoragePath.isBelow($0, path) }) else { return nil }
         return """
             No server has storage at \(TextTable.printable(path)). Virtual machines with disks there cannot start. To see the storage of a \
             server, run `ovm server show NAME`.
             """
+    }
+
+    /// The warning for a path that was taken from the list, but is inside a folder that is still in the list.
+    package static func warning(ofDisallowed path: String, in settings: PoolSettingsDocument) -> String? {
+        guard let folder = settings.releasedPaths?.first(where: { StoragePath.isBelow(path, $0) }) else { return nil }
+        return TextTable.printable(
+            """
+            Users can still use \(path), because it is inside the allowed folder \(folder). To disallow that folder too, run \
+            `ovm pool set --disallow-disk-path \(folder.shellWord)`.
+            """)
     }
 
     /// The master as a row; no row if the master is unknown.

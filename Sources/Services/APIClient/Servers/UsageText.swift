@@ -11,7 +11,7 @@ package enum UsageText {
             ])
         }
         if let missing = usage.missing, !missing.isEmpty {
-            table.note = "These servers did not answer, so their load is missing: \(missing.joined(separator: ", "))."
+            table.note = "These servers did not answer, so their figures are missing: \(missing.joined(separator: ", "))."
         }
         return table
     }

@@ -60,8 +60,8 @@ package enum TaskText {
         let numbers = ids.map(String.init)
         guard let first = numbers.first, numbers.count == 1 else {
             return """
-                The tasks continue. To wait for them, run `ovm task watch \(numbers.joined(separator: " "))`. \
-                To cancel one, run `ovm task cancel NUMBER`.
+                The command was interrupted, but its tasks continue. To wait for them, run `ovm task watch \
+                \(numbers.joined(separator: " "))`. To cancel one, run `ovm task cancel NUMBER`.
                 """
         }
         return """

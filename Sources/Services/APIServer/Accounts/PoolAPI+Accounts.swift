@@ -121,7 +121,11 @@ extension PoolAPI {
 
     /// - Parameter subject: the thing that lives so long, for the error message.
     static func accountLifetime(_ seconds: Int64, of subject: String = "An account") throws(APIRefusal) -> Int64 {
-        let bounds = PoolLimits.accountLifetimeMilliseconds
+        try lifetime(seconds, of: subject, within: PoolLimits.accountLifetimeMilliseconds)
+    }
+
+    /// Checks a lifetime, and returns it in milliseconds.
+    static func lifetime(_ seconds: Int64, of subject: String, within bounds: ClosedRange<Int64>) throws(APIRefusal) -> Int64 {
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
             let lifetime = seconds > 86_400 && seconds.isMultiple(of: 86_400) ? "\(seconds / 86_400) days" : "\(seconds) seconds"

@@ -96,7 +96,10 @@ struct EventFilter: Sendable {
         let meansVolume = kinds == objectKinds && ["disk", "iso"].contains(read.kind)
         throw APIRefusal(
             .badRequest,
-            cause: "\(APIRefusal.shown(text)) is not a valid filter for \(name == "object" ? "the object" : "the author") of events.",
+            cause: """
+                The value \(APIRefusal.shown(text)) is not valid for \
+                \(name == "principal" ? "`--by` (`principal` in the API)" : "`\(name)`").
+                """,
             cure: meansVolume
                 ? "For a disk or an ISO file, use volume/NAME, such as volume/data."
                 : "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")

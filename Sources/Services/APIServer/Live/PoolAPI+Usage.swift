@@ -106,7 +106,7 @@ struct UsagePeriod: Hashable, Sendable {
         step = try Self.seconds("step", request, UsageHistory.shortStep...UsageHistory.year) ?? 300
         guard length <= UsageHistory.day || step >= UsageHistory.longStep else {
             throw APIRefusal(
-                .badRequest, cause: "For a time range of more than 24 hours, an interval of \(step) s between values is too short.",
+                .badRequest, cause: "`step` cannot be \(step)s if the time range is longer than 24 hours.",
                 cure: "Set `step` to \(UsageHistory.longStep)s or more.")
         }
         let end = now.milliseconds / 1_000

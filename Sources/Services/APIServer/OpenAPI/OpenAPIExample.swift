@@ -79,7 +79,7 @@ enum OpenAPIExample {
         "Pool.name": "demo", "Server.name": "alpha", "ServerReference.name": "alpha", "Card.name": "eth0", "Bridge.name": "xenbr0",
         "Member.name": "alpha", "Rule.name": "spread-web", "machines": "web01", "BrokenRule.rule": "spread-web",
         "BrokenRule.message":
-            "Choosing alpha breaks the soft rule \"spread-web\". That rule asks to keep the machine apart from web02.",
+            "Choosing alpha breaks the soft rule \"spread-web\". That rule says that this machine should not share a server with web02.",
         "poolName": "demo", "master": "alpha",
         "rules": "spread-web", "server": "alpha", "preferredServers": "alpha", "chosen": "alpha",
         "Server.key": "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae",

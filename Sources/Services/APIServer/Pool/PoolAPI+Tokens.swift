@@ -28,7 +28,8 @@ extension PoolAPI {
         let body = try await request.body()
         let wanted = body.isEmpty ? CreateTokenRequest() : try RequestDocumentReading.read(CreateTokenRequest.self, from: body)
         let roles = try Self.roles(wanted.roles ?? ServerRoles.all.words)
-        let lifetime = try Self.lifetime(wanted.ttlSeconds ?? CreateTokenRequest.defaultTTLSeconds)
+        let lifetime = try Self.lifetime(
+            wanted.ttlSeconds ?? CreateTokenRequest.defaultTTLSeconds, of: "A join token", within: PoolLimits.tokenLifetimeMilliseconds)
         try await awaitAuthority(request)
         let secret = Cryptography.randomBytes(32)
         let token = JoinToken(secret: SHA256Digest(of: secret), roles: roles, lifetimeMilliseconds: lifetime)
@@ -87,17 +88,6 @@ extension PoolAPI {
                 .badRequest, cause: "The request lists no role for the joining server.", cure: "Choose `vm`, `utility` or both.")
         }
         return roles
-    }
-
-    private static func lifetime(_ seconds: Int64) throws(APIRefusal) -> Int64 {
-        let bounds = PoolLimits.tokenLifetimeMilliseconds
-        let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
-        guard !isOverflown, bounds.contains(milliseconds) else {
-            throw APIRefusal(
-                .badRequest, cause: "A join token cannot have a lifetime of \(seconds) seconds.",
-                cure: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
-        }
-        return milliseconds
     }
 }
 

@@ -180,7 +180,7 @@ extension PoolStateDocument {
     init(_ state: PoolView, _ page: PoolStatePage, base: PoolView?, master: ServerID?, firstKept: LogIndex?) throws(APIRefusal) {
         guard let pool = state.pool else {
             throw APIRefusal(
-                .notFound, cause: "The pool was not yet set up at log entry \(state.appliedIndex).",
+                .notFound, cause: "Log entry \(state.appliedIndex) is from before the pool was set up.",
                 cure: "Request a later log entry."
             )
         }

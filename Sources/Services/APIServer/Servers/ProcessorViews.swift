@@ -19,7 +19,7 @@ extension ProcessorFacts {
         guard let features = ProcessorFeatures(document.features) else {
             throw .badField(
                 "processor.features", document.features,
-                expected: "lower-case hexadecimal digits, in up to 32 groups of 8, such as 1fcbfbff:f7fa3223")
+                expected: "groups of 8 lower-case hexadecimal digits, such as 1fcbfbff:f7fa3223. The limit is 32 groups")
         }
         var live: [DomainType] = []
         for word in document.liveDomainTypes {

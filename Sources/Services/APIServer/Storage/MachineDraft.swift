@@ -198,7 +198,7 @@ private struct VolumeNames: Sendable {
         throw APIRefusal(
             .conflict,
             cause:
-                "The pool found no free name for the new disk. It tried \"\(beginning)-\(word)\" with a number at the end.",
+                "The pool found no free name for the new disk. It tried names like \"\(beginning)-\(word)1\".",
             cure: "Delete a disk with such a name if you no longer need it. `ovm disk ls` lists the disks.")
     }
 }

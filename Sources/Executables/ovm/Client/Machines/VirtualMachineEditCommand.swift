@@ -35,7 +35,8 @@ struct VirtualMachineEditCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard (basedOn == nil) != (file == nil) else { return }
-        throw ValidationError("To continue a saved edit, you need both --file and --based-on. For a new edit, use neither.")
+        throw ValidationError(
+            "--file and --based-on work only together. Use both to continue an unfinished edit, or neither for a new edit.")
     }
 
     func run() async throws {

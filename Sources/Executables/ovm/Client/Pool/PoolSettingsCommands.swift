@@ -104,14 +104,16 @@ struct PoolSetCommand: AsyncParsableCommand {
             release: allowed.isEmpty ? nil : allowed, unrelease: disallowed.isEmpty ? nil : disallowed,
             correctTime: correctTime ? true : nil)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
+            // Read the servers first. After the change, a failed read would look like a failed change.
+            let servers = allowed.isEmpty ? [] : try await client.servers().servers
             let settings = try await client.changeSettings(change, expected: ifMatch)
             if correctTime {
                 let time = try await client.pool().document.time
                 Console.note("The pool's time is now \(QuantityText.time(time)).\n")
             }
             try console.show(settings) { PoolText.properties(of: settings) }
-            let servers = allowed.isEmpty ? [] : try await client.servers().servers
-            for warning in allowed.compactMap({ PoolText.warning(ofDiskPath: $0, on: servers) }) { Console.complain(warning) }
+            for warning in allowed.compactMap({ PoolText.warning(ofAllowed: $0, on: servers) }) { Console.complain(warning) }
+            for warning in disallowed.compactMap({ PoolText.warning(ofDisallowed: $0, in: settings) }) { Console.complain(warning) }
         }
     }
 }
