@@ -39,6 +39,27 @@ def test_connection_lost(tab, pool):
     screen.check(isProvoked=True)
 
 
+def test_a_tab_keeps_the_lists_that_arrive_after_a_failed_first_read(browser):
+    """The worker reports "connected" only after the lists. A real server cannot fail at a chosen moment, so the test plays the worker."""
+    page = browser.new_page()
+    page.route("**/*", lambda route: route.abort())
+    page.route("https://pool.invalid/", lambda route: route.fulfill(content_type="text/html", body=""))
+    page.route("**/*.js", lambda route: route.fulfill(path=HERE / "../../Sources/Pages/base" / route.request.url.split("/")[-1]))
+    page.goto("https://pool.invalid/")
+    received = page.evaluate(
+        """async () => {
+          const port = { postMessage() {} };
+          window.SharedWorker = class { port = port };
+          const { openStream } = await import("/stream.js");
+          const received = [];
+          openStream((message) => received.push(message), () => undefined)({ command: "join", features: [] });
+          for (const data of [{ state: "lost" }, { change: { machines: [{ id: 1 }] } }, { state: "connected" }]) port.onmessage({ data });
+          return received;
+        }""")
+    page.close()
+    assert received == [{"change": {"machines": [{"id": 1}]}}, {"state": "connected"}]
+
+
 def test_unknown_machine(tab, pool, halted):
     name = "win2003"
     server = next(server for server in pool.servers if name in pool.run("vm", "ls", "--server", server, "-o", "name"))

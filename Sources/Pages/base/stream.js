@@ -58,8 +58,10 @@ export function openStream(receive, readKnown) {
     if (!features) return;
     const wasLost = state === "lost";
     state = data.state ?? state;
+    // The lists arrive while the state is still "lost", and the worker does not send them again.
+    if (data.change) receive({ change: data.change });
     // Without any data, only the check knows whether the server answers.
-    if (state !== "lost" || readKnown()) receive(data);
+    if (data.state && (state !== "lost" || readKnown())) receive({ state });
     if (state === "loading") begin(PATIENCE);
     else if (state !== "lost") check = undefined;
     else if (!wasLost) begin(0);
