@@ -10,7 +10,9 @@ struct RandomStorageTests {
         var commands = RandomCommands(seed: seed, isAboutStorage: true)
         var made = 0
 
-        for step in 0..<500 {
+        // A run with refusals only would prove nothing. Some seeds need more steps to make enough volumes.
+        for step in 0..<2_000 {
+            if step >= 500, made > 5 { break }
             let entry = try commands.next(in: scene)
             let before = scene.state
             let outcome = scene.apply(entry)
@@ -23,7 +25,6 @@ struct RandomStorageTests {
             made += scene.state.volumes.values.count { $0.changedAt == scene.state.appliedIndex && $0.state == .ready }
         }
 
-        // A run with refusals only would prove nothing.
         #expect(made > 5, "seed \(seed)")
     }
 
