@@ -54,7 +54,7 @@ struct HardwareTests {
         let agent = try original.startAgent { $0.status == "active" && $0.session?.number == 2 }
 
         #expect(refused.isOneSentenceOfEach, "\(refused.errors)")
-        #expect(refused.errors.contains("If the system disk is a copy"))
+        #expect(refused.errors.contains("runs from a copy of the system disk"))
         #expect(refused.errors.contains("join it again"))
         original.end(agent)
         original.end(host)

@@ -139,7 +139,7 @@ extension PoolState {
     /// Without this refusal, a wrong path would look like success, and the real folder would stay open.
     private func requireReleased(_ path: String, remaining: [String]) throws(Refused) {
         guard !settings.releasedPaths.contains(path) else { return }
-        guard let folder = remaining.first(where: { StoragePath.isBelow(path, $0) }) else {
+        guard let folder = settings.releasedPaths.first(where: { remaining.contains($0) && StoragePath.isBelow(path, $0) }) else {
             throw Refused(
                 .invalidValue,
                 "\(PoolLimits.bounded(path)) is not one of the allowed paths. Run `ovm pool settings` to see these paths.")

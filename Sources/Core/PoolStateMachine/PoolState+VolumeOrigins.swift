@@ -64,7 +64,9 @@ extension PoolState {
         let original = try original(reference, entry)
         let disks: [VolumeKind] = [.disk, .templateDisk]
         let isSameSort = disks.contains(original.kind) ? disks.contains(definition.kind) : original.kind == definition.kind
-        try require(definition.kind, among: disks + [.iso], of: definition.name, "created as a copy")
+        if definition.kind == .package, original.kind != .package {
+            try require(.package, among: [.disk, .iso], of: definition.name, "created as a copy")
+        }
         guard isSameSort, original.kind != .package else {
             throw Refused(
                 .invalidValue,

@@ -58,8 +58,8 @@ struct ConfigurationParser {
         if scanner.skip(";") { return }
         throw refuseAfterValue(
             cure: """
-                If this is a unit, remove it: numbers have only digits, and memory is in MiB. If it begins another setting, move that \
-                setting to its own line.
+                If this is a unit, write the number without it (memory is in MiB, so 2 GB is 2048). If it begins another setting, move \
+                that setting to its own line.
                 """)
     }
 

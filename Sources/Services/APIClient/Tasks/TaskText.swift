@@ -60,7 +60,7 @@ package enum TaskText {
         let numbers = ids.map(String.init)
         guard let first = numbers.first, numbers.count == 1 else {
             return """
-                The command was interrupted, but its tasks continue. To wait for them, run `ovm task watch \
+                The command was interrupted, but the tasks continue. To wait for them, run `ovm task watch \
                 \(numbers.joined(separator: " "))`. To cancel one, run `ovm task cancel NUMBER`.
                 """
         }

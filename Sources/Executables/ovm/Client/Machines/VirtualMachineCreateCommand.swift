@@ -240,7 +240,9 @@ struct NewMachine {
     private func started(_ client: PoolClient) async throws -> MachineDocument {
         let name = made.machine.name
         return try await Interruption.explained(
-            by: "The command was interrupted. The pool is still starting \(name) in the background. `ovm vm show \(name)` shows its status."
+            by: """
+                The command was interrupted. The pool will still start \(name) as soon as possible. `ovm vm show \(name)` shows its status.
+                """
         ) {
             let begin = ContinuousClock.now
             var shown: String?

@@ -104,7 +104,7 @@ struct PoolSetCommand: AsyncParsableCommand {
             release: allowed.isEmpty ? nil : allowed, unrelease: disallowed.isEmpty ? nil : disallowed,
             correctTime: correctTime ? true : nil)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            // Read the servers first. After the change, a failed read would look like a failed change.
+            // Read the servers first, so that a failure of this read changes nothing.
             let servers = allowed.isEmpty ? [] : try await client.servers().servers
             let settings = try await client.changeSettings(change, expected: ifMatch)
             if correctTime {
