@@ -4,7 +4,8 @@ import Testing
 
 @Suite("The pool keeps its promises about storage for any log")
 struct RandomStorageTests {
-    @Test("random commands about storage never break an invariant", arguments: RandomTests.seeds)
+    /// The added seed makes only five volumes in 500 steps.
+    @Test("random commands about storage never break an invariant", arguments: RandomTests.seeds + [3_303_030_230_510_077_655])
     func holdsInvariants(seed: UInt64) throws {
         var scene = try Self.sceneWithRepositories()
         var commands = RandomCommands(seed: seed, isAboutStorage: true)
