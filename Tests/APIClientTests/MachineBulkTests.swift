@@ -108,6 +108,7 @@ struct MachineBulkTests {
         #expect(
             MachineBulk.summary(failures: 1, of: 2)
                 == "The operation succeeded for 1 of 2 virtual machines, and failed for 1. See the reasons above.")
+        #expect(MachineBulk.summary(failures: 1, of: 1) == "The operation failed. See the reason above.")
         #expect(!MachineBulk.summary(failures: 1, unknown: 1, of: 3).contains("failed"))
         #expect(MachineBulk.summary(failures: 3, unknown: 1, of: 3).contains("for 1 of 3 virtual machines. The operation failed for 2."))
         #expect(MachineBulk.summary(failures: 1, of: 4).contains("succeeded for 3 of 4"))

@@ -171,6 +171,15 @@ struct StorageCommandTests {
         #expect(configuration.contains("running_pool/12_erp/System.img") && copy == "copy5 was created.\n", "\(configuration)")
     }
 
+    @Test("the folder of a repository counts as storage when it is opened to users")
+    func allowsRepository() throws {
+        let folder = URL(filePath: SharedPool.file).deletingLastPathComponent().appending(path: "storage").path
+
+        // `output` also expects that there is no warning.
+        #expect(try output("pool set --allow-disk-path \(folder)").contains(folder))
+        #expect(try !output("pool set --disallow-disk-path \(folder)").contains(folder))
+    }
+
     @Test("a repository is shown with its disks, and a check finds a file that belongs to nothing")
     func checks() throws {
         let folder = URL(filePath: SharedPool.file).deletingLastPathComponent().appending(path: "storage")

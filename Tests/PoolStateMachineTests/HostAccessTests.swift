@@ -149,6 +149,16 @@ struct HostAccessTests {
         if case .refused(let refusal) = outcome { #expect(refusal.message.contains(advice), "\(refusal.message)") }
     }
 
+    @Test("the refusal of a disk format names the import, because an image without its format would be read as raw")
+    func namesImport() throws {
+        var (scene, user) = try users()
+        let definition = try PoolScene.definition(disks: [], hostSettings: ["disk xvdb (format)"])
+
+        guard case .refused(let refusal) = scene.apply(.createMachine(definition), by: user) else { return #expect(Bool(false)) }
+
+        #expect(refusal.message.contains("`ovm disk import"), "\(refusal.message)")
+    }
+
     @Test("the event of a withdrawal says if another released folder keeps the path open")
     func reportsOpenPath() throws {
         var (scene, _) = try users(["/OVS/users", "/OVS/users/anna"])

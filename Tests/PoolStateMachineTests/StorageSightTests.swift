@@ -62,7 +62,10 @@ struct StorageSightTests {
         scene.pool.scene.apply(.changeSettings(PoolSettingsChange(releasedPaths: ["/repo"])))
 
         for path in ["/repo/disks/data.img", "/repo/.bin/data.img", "/repo/disks/.data-7-1.draft"] {
-            expectRefused(try scene.attach(MachineDisk(path), "foreign", by: scene.leo), .administratorNeeded)
+            let outcome = try scene.attach(MachineDisk(path), "foreign", by: scene.leo)
+            expectRefused(outcome, .administratorNeeded)
+            // The disk is already in the released folder, so that advice would lead nowhere.
+            if case .refused(let refusal) = outcome { #expect(!refusal.message.contains("Use a disk in"), "\(refusal.message)") }
         }
         guard case .done(.machine) = try scene.attach(MachineDisk("/repo/other.img"), "free", by: scene.leo) else {
             return #expect(Bool(false))

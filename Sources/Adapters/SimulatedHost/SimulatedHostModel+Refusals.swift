@@ -51,7 +51,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."
         case .destroyedWhileBuilt(let number): "Domain \(number) was destroyed while it was being built."
         case .aboveMaximum(let number):
-            "The new size is above the limit `maxmem` or `maxvcpus` of the virtual machine (domain \(number))."
+            "The request exceeds the maximum memory (`maxmem`) or the maximum CPUs (`maxvcpus`) of domain \(number)."
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):

@@ -114,8 +114,8 @@ extension Agent {
             .notice(
                 .warning,
                 """
-                The pool has its own clock, which is \(ahead) s ahead of the servers' clocks. The cause is a server clock that was wrong \
-                in the past. New tokens and accounts get wrong expiry dates until you run `ovm pool set --correct-time`.
+                The pool has its own clock, which is \(ahead) s ahead of the servers' clocks. This happened because a server's clock was \
+                once wrong. New tokens and accounts get wrong expiry dates until you run `ovm pool set --correct-time`.
                 """))
     }
 

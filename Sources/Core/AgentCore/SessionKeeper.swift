@@ -128,8 +128,8 @@ extension Agent {
                     .warning,
                     """
                     The service \(restorer.name) is enabled on this server. It could start virtual machines outside the pool's control. \
-                    Disable the service now: `\(command)`. If it is still enabled when the agent next restarts or reconnects, the pool \
-                    will stop using this server.
+                    Disable the service now: `\(command)`. Otherwise, the pool will stop using this server when the agent next restarts or \
+                    reconnects.
                     """))
         }
     }

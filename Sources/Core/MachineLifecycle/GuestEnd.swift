@@ -17,8 +17,8 @@ extension VirtualMachine {
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
             let cause = """
-                \(end.reason.sentence) Server \(step.server.name) keeps the stopped guest in memory, because `\(key)` is "preserve" in the \
-                vm.cfg. To free that memory, stop the virtual machine.
+                \(end.reason.sentence) Server \(step.server.name) leaves the guest stopped and keeps it in memory, because `\(key)` is \
+                "preserve" in the vm.cfg. To free that memory, stop the virtual machine.
                 """
             step.endTask(.failed, cause: cause)
             step.explain(cause)
@@ -213,7 +213,7 @@ extension MachineDump {
         switch result {
         case .dumped(let path): self = .made(path: path)
         case .failed(let cause): self = .failed(cause: cause)
-        case .done: self = .failed(cause: "The hypervisor reported no error, but it named no dump file.")
+        case .done: self = .failed(cause: "The hypervisor reported no error, but did not say where it saved the dump.")
         }
     }
 }

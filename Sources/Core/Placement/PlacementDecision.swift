@@ -169,7 +169,7 @@ package enum PlacementRefusal: Hashable, Sendable {
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
         if let vendor = gap.vendor {
-            return "has \(vendor) CPUs, but the machine needs the same CPU vendor as on server \(server)"
+            return "has \(vendor) CPUs, but the machine last ran on another vendor's CPUs (server \(server))"
         }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
@@ -202,7 +202,7 @@ package enum PlacementRefusal: Hashable, Sendable {
             "cannot use the disk \(path), which is not on storage shared with the machine's current server (\(server))"
         case .diskElsewhere(let path, let server): "cannot use \(path), because the pool treats it as a local disk of server \(server)"
         case .diskServerUnknown(let path):
-            "cannot safely use \(path), because the pool does not know whether all servers see the same disk there"
+            "cannot safely use \(path), because the pool does not know whether this path is the same disk on every server"
         case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"
         case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"

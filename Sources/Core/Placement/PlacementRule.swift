@@ -81,9 +81,9 @@ package struct RuleConflict: Hashable, Sendable {
         switch kind {
         case .antiAffinity:
             return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
-                ?? "is excluded by an anti-affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
+                ?? "would break an anti-affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
         case .affinity:
-            guard let partners else { return "is excluded by an affinity rule\(rule.map { " (\"\($0)\")" } ?? "")" }
+            guard let partners else { return "would break an affinity rule\(rule.map { " (\"\($0)\")" } ?? "")" }
             return "is excluded, because this virtual machine must stay together with \(partners) \(reason)"
         }
     }

@@ -66,9 +66,9 @@ extension Server {
         func words(_ uuid: UniqueIdentifier?) -> String { uuid.map { "the UUID \($0)" } ?? "no UUID" }
         return """
             This computer is not the one that joined the pool as \(name). Its mainboard has \(words(found)), but the pool expects \
-            \(words(hardware)). If this computer runs from a copy of the system disk of \(name), stop its agent. If the system disk was \
-            moved, put it back in the original computer. If the mainboard was replaced, remove the server with `ovm server remove \
-            \(name)`, then join it again with an empty data directory.
+            \(words(hardware)). If this computer runs from a copy of the system disk of \(name), stop the agent on this computer. If the \
+            system disk was moved, put it back in the original computer. If the mainboard was replaced, remove the server with `ovm server \
+            remove \(name)`, then join it again with an empty data directory.
             """
     }
 

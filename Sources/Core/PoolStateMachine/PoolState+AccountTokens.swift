@@ -13,7 +13,9 @@ extension PoolState {
         guard accountsByToken[digest] == nil else {
             throw Refused(
                 .accountTokenTaken,
-                "The new token is identical to an existing one. Try again with a new random token.")
+                """
+                The new token is identical to an existing one. Repeat the command. If you call the API directly, send another random token.
+                """)
         }
     }
 

@@ -28,11 +28,14 @@ extension PoolState {
             return try requireNoForeignDisk(others, entry)
         }
         guard !foreign.isEmpty else {
+            // Without its format, an image would be read as raw.
+            let hasFormat = settings.contains { $0.hasPrefix("disk ") && $0.hasSuffix("(format)") }
+            let remedy = hasFormat ? "Convert the image to a raw disk with `ovm disk import FILE`" : "Remove these settings"
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may choose settings that give access to the server itself: \(Self.list(settings)). Remove \
-                these settings, or ask an administrator to make this change.
+                Only an administrator may choose settings that give access to the server itself: \(Self.list(settings)). \(remedy), or \
+                ask an administrator to make this change.
                 """)
         }
         guard settings.isEmpty else {
@@ -45,7 +48,9 @@ extension PoolState {
         }
         let released = self.settings.releasedPaths
         let cure: String
-        if !released.isEmpty {
+        if foreign.contains(where: isReleased) {
+            cure = "Choose another disk, or ask an administrator to make this change."
+        } else if !released.isEmpty {
             cure = "Use a disk in \(Self.list(released)) instead, or ask an administrator to make this change."
         } else if !repositories.isEmpty {
             cure = "Create a new disk with `ovm disk create`, or ask an administrator to make this change."

@@ -117,7 +117,7 @@ extension PoolState {
             return """
                 The task is waiting for a server that can access \
                 \(names.count > 1 ? "the repositories" : "repository") \
-                \(Self.enumeration(names.map { "\"\($0)\"" })). That server must have the server role `utility`. `ovm storage show \
+                \(Self.enumeration(names.map { "\"\($0)\"" })). Only servers with the role `utility` run such tasks. `ovm storage show \
                 \(names.first?.text ?? "NAME")` lists the servers that have access.
                 """
         }

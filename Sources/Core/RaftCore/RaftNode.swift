@@ -247,9 +247,9 @@ extension RaftNode {
         case .heartbeat(let commit, _): return isWithinBounds(commit) ? nil : "the commit index is out of range"
         case .snapshotPart(let index, let snapshotTerm, let configuration, let offset, let totalSize, let data):
             guard index > .zero, isWithinReach(index), snapshotTerm <= message.term else {
-                return "the enclosed copy of the pool's data has an invalid log position"
+                return "it contains pool data with an invalid log position"
             }
-            guard !configuration.voters.isEmpty else { return "the enclosed copy of the pool's data has no voting server" }
+            guard !configuration.voters.isEmpty else { return "it contains pool data that lists no voting server" }
             return faultInPart(offset: offset, totalSize: totalSize, count: data.count)
         case .entriesLost(let matchIndex): return isWithinBounds(matchIndex) ? nil : "the log index is out of range"
         case .readIndexAnswer(_, let index): return isWithinBounds(index) ? nil : "the log index is out of range"

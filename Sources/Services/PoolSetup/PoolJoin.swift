@@ -153,8 +153,8 @@ package struct PoolJoin: Sendable {
                 certificate.belongs(to: attempt.key), certificate.identity?.serverID == answer.serverID
             else {
                 throw SetupError.invalid(
-                    cause: "The answer could not be verified with the join token.",
-                    cure: "The answer may come from an impostor. Create a new token on a server that you trust, then join again."
+                    cause: "The reply to the join request could not be verified with the join token.",
+                    cure: "The reply may come from an impostor. Create a new token on a server that you trust, then join again."
                 )
             }
             try directory.authorityFiles.write(CertificateAuthority(pool: token.poolText, certificate: authority, key: authorityKey))

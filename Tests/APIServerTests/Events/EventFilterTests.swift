@@ -39,6 +39,8 @@ struct EventFilterTests {
         "select a principal; a server can be given by name or number",
         arguments: [
             ("principal=operator/ulla", ["tag-set vm web01"]), ("principal=ulla", ["tag-set vm web01"]),
+            // As the list shows it.
+            ("principal=operator%20ulla", ["tag-set vm web01"]),
             ("principal=server/beta&kind=server-facts", ["server-facts server beta"]),
             ("principal=server/2&kind=server-facts", ["server-facts server beta"]),
             ("principal=server/&kind=server-facts,pool-created", ["pool-created pool test", "server-facts server beta"]),

@@ -13,7 +13,7 @@ package enum PseudoTerminal {
     /// The end of the terminal is a normal end of the console. xenconsoled or the device model closes it together with the domain.
     package static func open(_ path: String) async throws(ConsoleFailure) -> any ConsoleStream {
         guard path.hasPrefix(folder), Int(path.dropFirst(folder.count)) != nil else {
-            throw .noConsole(cause: "The virtual machine's console is not a pseudo-terminal.")
+            throw .noConsole(cause: "The virtual machine has no serial console of the type `pty`.")
         }
         let descriptor = Glibc.open(path, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else {

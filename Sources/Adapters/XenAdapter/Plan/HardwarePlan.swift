@@ -152,7 +152,7 @@ package struct ViridianPlan: Hashable, Sendable {
         case "defaults": isOn = true
         case _ where !Self.features.contains(feature):
             let shown = ForeignText.shown(element, longest: 40)
-            keys.warn("viridian", "The feature `\(shown)` of `viridian` is ignored, because Xen does not know it.")
+            keys.warn("viridian", "Xen does not know the feature `\(shown)`, so this entry in `viridian` is ignored.")
         case _ where element.hasPrefix("!"):
             disabled.append(feature)
             enabled.removeAll { $0 == feature }

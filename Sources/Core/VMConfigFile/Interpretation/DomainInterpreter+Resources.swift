@@ -85,7 +85,7 @@ extension DomainInterpreter {
     private static func deed(insteadOf action: DomainAction) -> String? {
         switch action {
         case .destroy, .restart, .preserve, .coredumpDestroy, .coredumpRestart: nil
-        case .renameRestart: "The pool does a normal restart instead, and does not keep the old domain"
+        case .renameRestart: "The pool does a normal restart instead, and does not keep the stopped domain"
         case .softReset: "The pool does a normal restart instead"
         }
     }

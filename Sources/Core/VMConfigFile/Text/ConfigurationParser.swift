@@ -58,8 +58,7 @@ struct ConfigurationParser {
         if scanner.skip(";") { return }
         throw refuseAfterValue(
             cure: """
-                If this is a unit, write the number without it (memory is in MiB, so 2 GB is 2048). If it begins another setting, move \
-                that setting to its own line.
+                Put each setting on its own line. Write numbers with digits only, such as `memory = 2048` for 2 GiB.
                 """)
     }
 

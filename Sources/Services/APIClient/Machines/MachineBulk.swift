@@ -58,6 +58,7 @@ package enum MachineBulk {
     ///
     /// - Parameter unknown: how many of the failures have an unknown result. These operations may have succeeded.
     package static func summary(failures: Int, unknown: Int = 0, of count: Int) -> String {
+        guard count > 1 else { return "\(unknown == 0 ? "The operation failed" : "The result is unknown"). See the reason above." }
         guard unknown == 0 else {
             let failed = failures > unknown ? " The operation failed for \(failures - unknown)." : ""
             return "The result is unknown for \(unknown) of \(count) virtual machines.\(failed) See the reasons above."

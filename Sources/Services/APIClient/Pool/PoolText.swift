@@ -32,8 +32,8 @@ package enum PoolText {
     }
 
     /// The warning for a user disk path that is outside the storage of all servers. The pool accepts it, because storage can come later.
-    package static func warning(ofAllowed path: String, on servers: [ServerDocument]) -> String? {
-        let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path)
+    package static func warning(ofAllowed path: String, on servers: [ServerDocument], _ repositories: [RepositoryDocument]) -> String? {
+        let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path) + repositories.map(\.location)
         guard !roots.contains(where: { StoragePath.isAt(path, orBelow: $0) || StoragePath.isBelow($0, path) }) else { return nil }
         return """
             No server has storage at \(TextTable.printable(path)). Virtual machines with disks there cannot start. To see the storage of a \

@@ -128,9 +128,10 @@ extension PoolAPI {
     static func lifetime(_ seconds: Int64, of subject: String, within bounds: ClosedRange<Int64>) throws(APIRefusal) -> Int64 {
         let (milliseconds, isOverflown) = seconds.multipliedReportingOverflow(by: 1_000)
         guard !isOverflown, bounds.contains(milliseconds) else {
-            let lifetime = seconds > 86_400 && seconds.isMultiple(of: 86_400) ? "\(seconds / 86_400) days" : "\(seconds) seconds"
+            let units: [(seconds: Int64, name: String)] = [(86_400, "days"), (3_600, "hours")]
+            let unit = units.first { seconds > $0.seconds && seconds.isMultiple(of: $0.seconds) } ?? (1, "seconds")
             throw APIRefusal(
-                .badRequest, cause: "\(subject) cannot have a lifetime of \(lifetime).",
+                .badRequest, cause: "\(subject) cannot have a lifetime of \(seconds / unit.seconds) \(unit.name).",
                 cure: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
         }
         return milliseconds

@@ -20,7 +20,8 @@ struct EventFilter: Sendable {
         var name: String?
 
         init(_ text: String) {
-            let halves = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+            // The list of events shows a principal with a space, and people copy it from there.
+            let halves = text.split(maxSplits: 1, omittingEmptySubsequences: false) { $0 == "/" || $0 == " " }.map(String.init)
             kind = halves.count == 2 && !halves[0].isEmpty ? halves[0] : nil
             name = halves.last.flatMap { $0.isEmpty ? nil : $0 }
         }

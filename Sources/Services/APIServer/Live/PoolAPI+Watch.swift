@@ -47,7 +47,7 @@ extension PoolAPI {
             cure:
                 """
                 Read the current state again, for example with GET /v1/vms. Then start a new watch with `since` set to the index in that \
-                response. If you need several requests, use the lowest index among their responses.
+                response. If you read the state with several requests, use the lowest index in their responses.
                 """
         )
     }

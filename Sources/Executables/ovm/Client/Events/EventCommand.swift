@@ -105,7 +105,7 @@ struct EventFilterOptions: ParsableArguments {
     var object: String?
     @Option(
         help: ArgumentHelp(
-            "Only events caused by an account (--by anna), a server (--by server/alpha), or the pool itself (--by master/).",
+            "Only events caused by this account (anna) or server (server/alpha). For the pool's automatic actions, write `--by master/`.",
             valueName: "who"))
     var by: String?
     @Option(help: ArgumentHelp("Only events of these kinds (see the column EVENT), such as vm-placed,vm-stopping.", valueName: "kinds"))

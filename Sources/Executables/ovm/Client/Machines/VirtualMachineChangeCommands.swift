@@ -10,7 +10,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             While a virtual machine runs, you can change --memory and --vcpus, up to the maxmem and maxvcpus of its vm.cfg. To take away \
             more than half of the current memory, add --force. This is risky, because the guest may run out of memory.
 
-            To restrict a virtual machine to some servers, list them with --preferred. To allow all servers again, use --preferred "".
+            A virtual machine with preferred servers starts only on those servers. Set them with --preferred. To allow all servers again, \
+            use --preferred "".
 
             Changing --preferred does not move local disks. To move a virtual machine with local disks to another server, see "Move a \
             machine with local disks" in MANUAL.md.
@@ -53,7 +54,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
     var vcpus: Int?
     @Option(
         help: ArgumentHelp(
-            "Restrict the virtual machine to these servers. The pool never starts it on another server.",
+            "The servers on which the virtual machine may run. This is a strict limit, not just a preference.",
             valueName: "server,server"),
         completion: .serverLists)
     var preferred: NameListArgument?

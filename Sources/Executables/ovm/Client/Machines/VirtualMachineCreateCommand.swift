@@ -43,7 +43,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             """
-            Restrict the virtual machine to these servers. Without this option, the pool may use any server.
+            The servers on which the virtual machine may run (default: any server). This is a strict limit, not just a preference.
             """,
             valueName: "server,server"),
         completion: .serverLists)

@@ -47,9 +47,9 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --allow-disk-path /OVS/users
               ovm pool set --disallow-disk-path /OVS/old
 
-            --correct-time is for a pool whose own time (see `ovm pool status`) is ahead of the real time. In such a pool, accounts can \
-            expire too early. To correct the pool's time, synchronize all server clocks, wait 30 seconds, and run the command below. If \
-            your own account has already expired, use an account that has no expiry date.
+            The pool keeps its own time, which `ovm pool status` shows. If that time is ahead of the real time, accounts can expire too \
+            early. To correct the pool's time, synchronize all server clocks, wait 30 seconds, and run the command below. If your own \
+            account has already expired, use an account that has no expiry date.
 
               ovm pool set --correct-time
             """)
@@ -104,15 +104,16 @@ struct PoolSetCommand: AsyncParsableCommand {
             release: allowed.isEmpty ? nil : allowed, unrelease: disallowed.isEmpty ? nil : disallowed,
             correctTime: correctTime ? true : nil)
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            // Read the servers first, so that a failure of this read changes nothing.
+            // Read the storage first, so that a failure of these reads changes nothing.
             let servers = allowed.isEmpty ? [] : try await client.servers().servers
+            let repositories = allowed.isEmpty ? [] : try await client.repositories().repositories
             let settings = try await client.changeSettings(change, expected: ifMatch)
             if correctTime {
                 let time = try await client.pool().document.time
                 Console.note("The pool's time is now \(QuantityText.time(time)).\n")
             }
             try console.show(settings) { PoolText.properties(of: settings) }
-            for warning in allowed.compactMap({ PoolText.warning(ofAllowed: $0, on: servers) }) { Console.complain(warning) }
+            for warning in allowed.compactMap({ PoolText.warning(ofAllowed: $0, on: servers, repositories) }) { Console.complain(warning) }
             for warning in disallowed.compactMap({ PoolText.warning(ofDisallowed: $0, in: settings) }) { Console.complain(warning) }
         }
     }
