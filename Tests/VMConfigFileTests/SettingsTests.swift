@@ -119,7 +119,7 @@ struct SettingsTests {
                 "on_reboot = 'rename-restart'", 2, 13,
                 """
                 The pool does not support on_reboot = \"rename-restart\". The pool does a normal restart instead, and does not keep \
-                the old domain.
+                the stopped domain.
                 """
             ),
             (
