@@ -64,7 +64,7 @@ struct TextTests {
                 last change        index 117
 
                 """)
-        #expect(PoolText.properties(of: former).text(in: TextStyle()).contains("last change        never\n"))
+        #expect(PoolText.properties(of: former).text(in: TextStyle()).hasSuffix("user disk paths    none\nlast change        never\n"))
     }
 
     @Test(

@@ -121,6 +121,8 @@ struct CompletionTests {
         let refused = try run("vm", "rm", "web*")
         let deleted = try run("vm", "rm", "web*", "--yes")
         let left = try run("vm", "ls")
+        let allFailed = try scene.run("vm", "pause", "db01", "gone", "--pool", pool)
+        let unmatched = try scene.run("event", "ls", "--by", "nobdy", "--pool", pool)
         let events = try run("event", "ls", "--limit", "2")
 
         for outcome in [tagged, started, running, changed, unharmed, untagged, deleted] {
@@ -135,6 +137,8 @@ struct CompletionTests {
         }
         #expect(sized.output == "web01: memory 64 MiB, virtual CPUs 1\nweb02: memory 64 MiB, virtual CPUs 1\n", "\(sized)")
         #expect(left.output == "db01\n")
+        #expect(allFailed.status == 1 && allFailed.output.isEmpty, "\(allFailed)")
+        #expect(unmatched.status == 0 && unmatched.errors.hasPrefix("No event matches."), "\(unmatched)")
         #expect(events.status == 0, "\(events)")
         #expect(try run("task", "watch").status == 0)
     }

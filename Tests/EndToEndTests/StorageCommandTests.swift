@@ -81,7 +81,7 @@ struct StorageCommandTests {
         #expect(attached.hasPrefix("The disk was attached to worker. The machine now has these disks:\n"), "\(attached)")
         #expect(attached.contains(#/xvda .*\/disks\/data.img/#), "\(attached)")
         #expect(detached.errors.contains("`ovm vm disk attach worker 'data,raw,xvda,w'`"), "\(detached.errors)")
-        #expect(resized == "Disk \"data\" is ready (2 GiB in repository \"main\").\n")
+        #expect(resized == "The size of disk \"data\" is now 2 GiB.\n")
         #expect(cloned.hasPrefix("Disk \"data2\" is ready (2 GiB"), "\(cloned)")
         #expect(shrunk.isOneSentenceOfEach && used.isOneSentenceOfEach, "\(shrunk.errors)\(used.errors)")
         #expect(unused.contains("data2\n") && !unused.contains("data\n"), "\(unused)")
@@ -171,13 +171,15 @@ struct StorageCommandTests {
         #expect(configuration.contains("running_pool/12_erp/System.img") && copy == "copy5 was created.\n", "\(configuration)")
     }
 
-    @Test("the folder of a repository counts as storage when it is opened to users")
+    @Test("opening a repository to users gives a warning if the repository is outside the storage roots of all servers")
     func allowsRepository() throws {
         let folder = URL(filePath: SharedPool.file).deletingLastPathComponent().appending(path: "storage").path
 
-        // `output` also expects that there is no warning.
-        #expect(try output("pool set --allow-disk-path \(folder)").contains(folder))
-        #expect(try !output("pool set --disallow-disk-path \(folder)").contains(folder))
+        let allowed = try ovm("pool set --allow-disk-path \(folder)")
+        let disallowed = try output("pool set --disallow-disk-path \(folder)")
+
+        #expect(allowed.status == 0 && allowed.errors.contains("is in repository \"main\""), "\(allowed)")
+        #expect(!disallowed.contains(folder), "\(disallowed)")
     }
 
     @Test("a repository is shown with its disks, and a check finds a file that belongs to nothing")

@@ -258,7 +258,7 @@ struct FilterTests {
         #expect(
             reasons == [
                 "gamma": "lacks CPU features that the machine may need (pse)",
-                "delta": "has B CPUs, but the machine last ran on another vendor's CPUs (server alpha)",
+                "delta": "has B CPUs, but the machine needs the same CPU vendor as on server alpha",
             ])
     }
 

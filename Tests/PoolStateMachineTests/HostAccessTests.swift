@@ -149,14 +149,21 @@ struct HostAccessTests {
         if case .refused(let refusal) = outcome { #expect(refusal.message.contains(advice), "\(refusal.message)") }
     }
 
-    @Test("the refusal of a disk format names the import, because an image without its format would be read as raw")
-    func namesImport() throws {
+    @Test(
+        "the refusal of a disk format names the import, because an image without its format would be read as raw",
+        arguments: [
+            (["disk xvdb (format)"], true, false), (["disk xvdb (format, backend)"], true, true),
+            (["disk xvdb (script, format)"], true, true), (["kernel", "disk xvdb (format)"], true, true),
+            (["disk xvdb (script)"], false, true), (["disk format (vdev)"], false, true),
+        ])
+    func namesImport(settings: [String], isImported: Bool, isRemoved: Bool) throws {
         var (scene, user) = try users()
-        let definition = try PoolScene.definition(disks: [], hostSettings: ["disk xvdb (format)"])
+        let definition = try PoolScene.definition(disks: [], hostSettings: settings)
 
         guard case .refused(let refusal) = scene.apply(.createMachine(definition), by: user) else { return #expect(Bool(false)) }
 
-        #expect(refusal.message.contains("`ovm disk import"), "\(refusal.message)")
+        #expect(refusal.message.contains("`ovm disk import") == isImported, "\(refusal.message)")
+        #expect(refusal.message.contains("Remove the") == isRemoved, "\(refusal.message)")
     }
 
     @Test("the event of a withdrawal says if another released folder keeps the path open")

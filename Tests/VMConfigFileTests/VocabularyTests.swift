@@ -50,6 +50,16 @@ struct VocabularyTests {
         #expect(configuration.settings.keyOrder.contains("wibble"))
     }
 
+    @Test("each example in the refusal of a disk without a device name is a valid disk")
+    func namesDevice() throws {
+        let refusal = try #require(throws: DomainConfigurationError.self) { try disk("target=/a") }
+
+        let examples = refusal.cure.split(separator: "\"").filter { $0.contains("PATH") }
+
+        #expect(examples.contains { $0.contains("target=") }, "\(refusal)")
+        for example in examples { #expect(try disk(example.replacing("PATH", with: "/a")).target == "/a") }
+    }
+
     private func disk(_ text: String) throws -> DiskConfiguration {
         try #require(try configuration("disk = [ '\(text)' ]").settings.disks.first)
     }
