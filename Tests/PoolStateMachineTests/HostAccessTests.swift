@@ -173,7 +173,7 @@ struct HostAccessTests {
         scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users/anna"])))
 
         #expect(scene.state.settings.releasedPaths == ["/OVS/users"])
-        #expect(scene.state.events.events.last?.text.contains("Users can still use it") == true)
+        #expect(scene.state.events.events.last?.text.contains("Users can still use the folder") == true)
     }
 
     @Test("released paths are stored in their shortest spelling, and each change is an event")

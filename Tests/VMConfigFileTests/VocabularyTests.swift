@@ -57,7 +57,7 @@ struct VocabularyTests {
         let examples = refusal.cure.split(separator: "\"").filter { $0.contains("PATH") }
 
         #expect(examples.contains { $0.contains("target=") }, "\(refusal)")
-        for example in examples { #expect(try disk(example.replacing("PATH", with: "/a")).target == "/a") }
+        for example in examples { #expect(try disk(String(example.replacing("PATH", with: "/a"))).target == "/a") }
     }
 
     private func disk(_ text: String) throws -> DiskConfiguration {

@@ -169,7 +169,7 @@ package enum PlacementRefusal: Hashable, Sendable {
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
         if let vendor = gap.vendor {
-            return "has \(vendor) CPUs, but the machine last ran on another vendor's CPUs (server \(server))"
+            return "has \(vendor) CPUs, but the machine needs the same CPU vendor as on server \(server)"
         }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")

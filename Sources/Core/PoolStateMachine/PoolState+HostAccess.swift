@@ -28,14 +28,11 @@ extension PoolState {
             return try requireNoForeignDisk(others, entry)
         }
         guard !foreign.isEmpty else {
-            // Without its format, an image would be read as raw.
-            let hasFormat = settings.contains { $0.hasPrefix("disk ") && $0.hasSuffix("(format)") }
-            let remedy = hasFormat ? "Convert the image to a raw disk with `ovm disk import FILE`" : "Remove these settings"
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may choose settings that give access to the server itself: \(Self.list(settings)). \(remedy), or \
-                ask an administrator to make this change.
+                Only an administrator may choose settings that give access to the server itself: \(Self.list(settings)). \
+                \(Self.advice(against: settings))
                 """)
         }
         guard settings.isEmpty else {
@@ -62,6 +59,21 @@ extension PoolState {
                 """
         }
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")
+    }
+
+    /// Tells a user how to do without settings that only an administrator may choose.
+    ///
+    /// - Parameter settings: each is a key, or a device with its parameters, such as `disk xvda (script, format)`.
+    private static func advice(against settings: [String]) -> String {
+        let parameters = settings.flatMap { setting -> [Substring] in
+            guard setting.hasPrefix("disk "), let start = setting.firstIndex(of: "(") else { return [""] }
+            return setting[start...].split { "(), ".contains($0) }
+        }
+        guard parameters.contains("format") else { return "Remove these settings, or ask an administrator to make this change." }
+        // The user must not simply remove the format, because the image would then be read as raw.
+        let conversion = "Convert the image to a raw disk with `ovm disk import FILE`."
+        let others = parameters.allSatisfy { $0 == "format" } ? "" : " Remove the other settings."
+        return "\(conversion)\(others) If you cannot, ask an administrator to make this change."
     }
 
     /// Whether a person may choose everything in a configuration. Such a person is root on every server. A manager is not, and neither is

@@ -198,8 +198,8 @@ extension PoolState {
             if settings.releasedPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
                 texts.append(
                     """
-                    \(PoolLimits.bounded(path)) was taken off the list of allowed disk folders. Users can still use it, because it is \
-                    inside another allowed folder.
+                    \(PoolLimits.bounded(path)) was removed from the list of user disk paths. Users can still use the folder, because a \
+                    parent folder is in the list.
                     """)
                 continue
             }

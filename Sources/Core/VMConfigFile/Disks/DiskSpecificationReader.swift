@@ -214,7 +214,8 @@ extension DiskSpecificationReader {
     private mutating func finish() throws(DomainConfigurationError) {
         guard !disk.virtualDevice.isEmpty else {
             throw refusal(
-                cause: "The disk has no virtual device name.", cure: "Add a free device name after a comma, such as \"PATH,vdev=xvdb\".")
+                cause: "The disk has no virtual device name.",
+                cure: "Add a free device name, such as xvdb: write \"PATH,raw,xvdb\" or \"vdev=xvdb,target=PATH\".")
         }
         guard !disk.target.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
             throw refusal(cause: "The disk's path contains a control character.", cure: "Remove that character.")

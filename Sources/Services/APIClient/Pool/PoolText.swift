@@ -26,15 +26,28 @@ package enum PoolText {
         list.add("CPU overcommit", "\(QuantityText.count(settings.overcommitRatio, "virtual CPU")) per physical CPU")
         list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")
         list.add("voter replacement", "after \(QuantityText.duration(seconds: settings.voterReplacementSeconds)) without contact")
-        list.add("user disk paths", settings.releasedPaths ?? [])
+        list.add("user disk paths", userDiskPaths(of: settings))
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")
         return list
     }
 
+    private static func userDiskPaths(of settings: PoolSettingsDocument) -> [String] {
+        let paths = settings.releasedPaths ?? []
+        return paths.isEmpty ? ["none"] : paths
+    }
+
     /// The warning for a user disk path that is outside the storage of all servers. The pool accepts it, because storage can come later.
     package static func warning(ofAllowed path: String, on servers: [ServerDocument], _ repositories: [RepositoryDocument]) -> String? {
-        let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path) + repositories.map(\.location)
+        let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path)
         guard !roots.contains(where: { StoragePath.isAt(path, orBelow: $0) || StoragePath.isBelow($0, path) }) else { return nil }
+        // Placement accepts only the volumes of such a repository. All other files must be below a storage root.
+        if let repository = repositories.first(where: { StoragePath.isAt(path, orBelow: $0.location) }) {
+            return TextTable.printable(
+                """
+                \(path) is in repository "\(repository.name)". Virtual machines can use only the repository's own disks there, not other \
+                files. To make a disk from a file, run `ovm disk import FILE`.
+                """)
+        }
         return """
             No server has storage at \(TextTable.printable(path)). Virtual machines with disks there cannot start. To see the storage of a \
             server, run `ovm server show NAME`.

@@ -57,6 +57,9 @@ package enum VolumeText {
 
     /// The confirmation of a resize. The document has the old size until the task ends.
     package static func sentence(of disk: VolumeDocument, enlargedTo mebibytes: Int) -> String {
+        if disk.status == "ready", disk.sizeMiB >= mebibytes {
+            return TextTable.printable("The size of disk \"\(disk.name)\" is now \(exactSize(of: disk)).")
+        }
         guard disk.status == "resizing", let task = disk.task else { return sentence(of: disk) }
         return TextTable.printable("Disk \"\(disk.name)\" is being enlarged to \(exactSize(mebibytes)) by task \(task).")
     }

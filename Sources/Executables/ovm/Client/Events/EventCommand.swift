@@ -48,6 +48,9 @@ struct EventCommand: AsyncParsableCommand {
                     since: since, limit: isOnward ? limit : nil, last: isOnward ? nil : limit ?? 50,
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
+                if list.events.isEmpty, filter.isSet, console.answers.isForPeople {
+                    Console.note("No event matches. To see the names that you can filter by, run `ovm event ls -o wide`.\n")
+                }
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
@@ -110,6 +113,8 @@ struct EventFilterOptions: ParsableArguments {
     var by: String?
     @Option(help: ArgumentHelp("Only events of these kinds (see the column EVENT), such as vm-placed,vm-stopping.", valueName: "kinds"))
     var kind: String?
+
+    var isSet: Bool { object != nil || by != nil || kind != nil }
 
     func text(from: APITime? = nil, to: APITime? = nil) -> EventFilterText {
         EventFilterText(object: object, principal: by, kinds: kind, from: from, to: to)

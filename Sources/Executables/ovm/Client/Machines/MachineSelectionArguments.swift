@@ -80,7 +80,7 @@ extension MachineBulk {
         let document = MachineListDocument(machines: machines)
         if let line {
             try console.show(document) { document.machines.map(line).joined() }
-        } else {
+        } else if !machines.isEmpty || !console.answers.isForPeople {
             try console.show(document) { MachineText.table(of: document.machines) }
         }
         guard !statuses.isEmpty else { return }

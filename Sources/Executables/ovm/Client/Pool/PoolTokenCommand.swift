@@ -25,7 +25,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
                 "The new server's roles: 'vm' to run virtual machines, 'utility' to copy disks (default: both).", valueName: "vm,utility"),
             completion: .list(["vm", "utility", "vm,utility"]))
         var role: NameListArgument?
-        @Option(help: ArgumentHelp("The token's lifetime, such as 30m or 2d (default: 3h).", valueName: "time"))
+        @Option(help: ArgumentHelp("The token's lifetime, such as 30m or 2d (default: 3h, at most 30d).", valueName: "time"))
         var ttl: TimeArgument?
 
         func run() async throws {
