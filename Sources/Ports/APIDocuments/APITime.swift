@@ -28,15 +28,16 @@ package struct APITime: Hashable, Comparable, Sendable, Codable, CustomStringCon
     }
 
     /// Reads a time in RFC 3339 format, with any offset from UTC. Fractions of a second are cut to milliseconds. Returns nil for any other
-    /// text and for leap seconds.
+    /// text and for leap seconds. A time before 1970 becomes the start of 1970.
     package init?(internet text: String) {
-        let form = #/([0-9-]{10})[Tt]([0-9:]{8})(?:\.([0-9]+))?([Zz]|[+-](?:[01][0-9]|2[0-3]):[0-5][0-9])/#
-        guard text.utf8.count <= 64, let match = text.wholeMatch(of: form) else { return nil }
-        let fraction = ((match.3 ?? "") + "000").prefix(3)
-        guard let local = APITime("\(match.1)T\(match.2).\(fraction)Z"),
-            let date = Self.date("\(match.1)T\(match.2)\(match.4.uppercased())")
-        else { return nil }
-        self.init(milliseconds: Int64(date.timeIntervalSince1970) * 1_000 + local.milliseconds % 1_000)
+        let form = #/([0-9]{4})([0-9-]{6})[Tt]([0-9:]{8})(?:\.([0-9]+))?([Zz]|[+-](?:[01][0-9]|2[0-3]):[0-5][0-9])/#
+        guard text.utf8.count <= 64, let match = text.wholeMatch(of: form), let year = Int(match.1) else { return nil }
+        // An early year is read 2,000 years later, where it is within the bounds. The calendar repeats every 400 years (146,097 days).
+        let (addedYears, addedDays): (Int, Int64) = year < 1_970 ? (2_000, 5 * 146_097) : (0, 0)
+        let moment = "\(year + addedYears)\(match.2)T\(match.3)"
+        let fraction = ((match.4 ?? "") + "000").prefix(3)
+        guard let local = APITime("\(moment).\(fraction)Z"), let date = Self.date(moment + match.5.uppercased()) else { return nil }
+        self.init(milliseconds: (Int64(date.timeIntervalSince1970) - addedDays * 86_400) * 1_000 + local.milliseconds % 1_000)
     }
 
     private static func date(_ text: some StringProtocol) -> Date? {
