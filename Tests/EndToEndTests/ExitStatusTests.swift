@@ -12,7 +12,7 @@ struct ExitStatusTests {
     /// Whether the message says that the outcome is unknown, and does not call the request failed or refused.
     private func saysUnknown(_ outcome: ProgramScene.Outcome) -> Bool {
         outcome.saysCauseAndCure && outcome.errors.contains("The outcome of the request is unknown")
-            && outcome.errors.contains("check the result. If the change is missing or incomplete, repeat") && outcome.output.isEmpty
+            && outcome.errors.contains("check the result. If the command did not do all of its work, repeat") && outcome.output.isEmpty
             && !outcome.errors.lowercased().contains("fail") && !outcome.errors.contains("No Server Pool Master can be reached")
     }
 

@@ -15,7 +15,7 @@ import WireFormat
         agent.network.setPeers([try third.description(as: 2), try unreachablePeer(3)])
 
         try await eventually("nothing logged") {
-            agent.log.text.contains("no connection to server server2. Another server (server3) answers at that address")
+            agent.log.text.contains("no connection to server server2. The wrong server (server3) answered")
         }
         #expect(third.ends.allSatisfy { $0.frames == [] })
         #expect(agent.events.events == [])

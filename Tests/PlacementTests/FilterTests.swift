@@ -217,7 +217,7 @@ struct FilterTests {
 
         #expect(reason(620_000) == "No other server is suitable")
         #expect(reason(620_000, 480_000) == "That server has the most free resources (alpha 62 % free, beta 48 % free)")
-        #expect(reason(620_000, 620_000).hasPrefix("It was a tie between the servers with the most free resources"))
+        #expect(reason(620_000, 620_000).hasPrefix("No other suitable server has more free resources"))
         #expect(reason(480_000, 620_000).hasPrefix("The pool skipped server beta. Either"))
     }
 
@@ -258,7 +258,7 @@ struct FilterTests {
         #expect(
             reasons == [
                 "gamma": "lacks CPU features that the machine may need (pse)",
-                "delta": "has B CPUs, but the machine needs the same CPU vendor as on server alpha",
+                "delta": "has B CPUs, but the guest comes from server alpha, which has CPUs of another vendor",
             ])
     }
 

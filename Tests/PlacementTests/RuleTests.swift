@@ -58,9 +58,13 @@ struct RuleTests {
         #expect(
             Self.refusals(decision) == [
                 "alpha":
-                    "kept-together: is excluded, because this virtual machine must stay together with db01 on server beta (rule \"pair\")",
+                    """
+                kept-together: is not allowed, because the virtual machine must stay together with db01 on server beta (rule "pair")
+                """,
                 "gamma":
-                    "kept-together: is excluded, because this virtual machine must stay together with db01 on server beta (rule \"pair\")",
+                    """
+                kept-together: is not allowed, because the virtual machine must stay together with db01 on server beta (rule "pair")
+                """,
             ])
     }
 

@@ -131,7 +131,7 @@ struct AutostartTests {
 
         #expect(planned == .busy && full == .busy)
         expectRefused(third, .noServerFits)
-        #expect(obstacle == "The pool is starting other virtual machines first.")
+        #expect(obstacle == "The pool is starting other virtual machines first, and will start this one afterwards.")
         #expect(try outlook(ids[2]) == .ready(on: PoolScene.two))
         #expect(scene.state.inconsistency == nil)
     }

@@ -111,7 +111,9 @@ struct RuleChangeTests {
         #expect(texts[1] == "Rule \"spread\" was changed. Added to the rule: c. The rule keeps its virtual machines on different servers.")
         #expect(
             texts[2]
-                == "Rule \"near\" was changed. Removed from the rule: c. The rule tries to keep its virtual machines on the same server.")
+                == """
+                Rule "near" was changed. Removed from the rule: c. The rule tries to keep its virtual machines together on one server.
+                """)
         #expect(scene.apply(.changeMachine(machines[2], MachineChange(addedRules: [.numbered(spread)]))) == .done(.none))
         #expect(scene.state.machines[machines[2]]?.changedAt != scene.state.appliedIndex)
     }

@@ -122,7 +122,7 @@ struct RuleTests {
         for machine in machines { try scene.start(machine) }
 
         let texts = scene.state.events.events.filter { $0.kind == "vm-placed" }.map(\.text)
-        #expect(texts.first?.contains("on server alpha. It was a tie between the servers with the most free resources (alpha ") == true)
+        #expect(texts.first?.contains("on server alpha. No other suitable server has more free resources (alpha ") == true)
         #expect(texts.last == "Virtual machine b will start on server alpha. That server fits the placement rules best.")
     }
 

@@ -49,8 +49,9 @@ struct SettingsTests {
         let events = scene.state.events.events.filter { $0.index == scene.state.appliedIndex }
         #expect(
             events.map(\.text) == [
-                "The CPU overcommit ratio was changed from 4 to 6.", "The maximum number of voting servers was changed from 5 to 3.",
-                "The pool now waits 3600 s before it replaces an unreachable voting server (before: 600 s).",
+                "The CPU overcommit ratio was changed from 4 to 6.",
+                "The maximum number of servers that vote for the master was changed from 5 to 3.",
+                "The pool now waits 3600 s before it gives the vote of an unreachable server to another server (before: 600 s).",
             ])
         #expect(events.allSatisfy { $0.kind == "setting-changed" && $0.objectKind == "pool" && $0.object == "test" })
         #expect(events.allSatisfy { $0.principal == "operator root" && $0.reason == "two sites" && $0.time == scene.state.poolTime })

@@ -65,7 +65,7 @@ struct StorageJobTests {
         let waiting = try pool.task(task)
         pool.scene.apply(.maintenance(server: Self.two, isOn: false))
 
-        #expect(waiting.state == .waiting && waiting.cause.contains("a server that can access repository \"main\""))
+        #expect(waiting.state == .waiting && waiting.cause.contains("the role `utility` and can access repository \"main\""))
         #expect(try job(task, in: pool).server == Self.two && job(task, in: pool).attempt == 1)
         #expect(try pool.task(task).state == .running && pool.task(task).cause == "Server beta is creating disk \"data\".")
     }

@@ -203,7 +203,7 @@ struct PastTests {
 
         let refused = await refusal { () throws(PastError) in _ = try await storage.pastBeginning(before: LogIndex(8)) }
 
-        let reason = "The agent is stopping."
+        let reason = "The agent has already closed the database in order to stop."
         #expect(refused == .failed(.cannotOpen(path: folder.database, reason: reason)))
     }
 }

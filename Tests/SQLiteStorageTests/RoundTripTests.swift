@@ -141,7 +141,8 @@ struct RoundTripTests {
 
         let outcomes = storage.perform([RaftWrite(sequence: 1, entries: [entry(1, term: 1)])])
 
-        #expect(outcomes.errors == [.cannotOpen(path: folder.database, reason: "The agent is stopping.")])
+        #expect(
+            outcomes.errors == [.cannotOpen(path: folder.database, reason: "The agent has already closed the database in order to stop.")])
     }
 
     @Test("too many waiting writes end the storage, and the errors come in order")

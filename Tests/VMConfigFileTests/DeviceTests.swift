@@ -98,7 +98,7 @@ struct DeviceTests {
             ("vmdk:/a,xvda,w", "The disk prefix \"vmdk\""), ("/a,,hda:tape", "The device type \"tape\""),
             ("/a,,x y", "The virtual device \"x y\""),
             ("/a,,xvda,backendtype=blk", "The disk parameter `backendtype` cannot be \"blk\""),
-            ("/a,,xvda,specification=x", "The disk parameter `specification` cannot be \"x\""),
+            ("/a,,xvda,specification=x", "The value of `specification` cannot be \"x\""),
             ("/a,,xvda,target=/b", "This disk entry sets the target path a second time, to \"/b\""),
             ("/a,raw,xvda,format=vhd", "This disk entry sets the format a second time, to \"vhd\""),
             ("vhd:/a,qcow,xvda", "This disk entry sets the format a second time, to \"qcow\""),

@@ -130,20 +130,20 @@ struct SettingsTests {
                 "on_watchdog = 'restart'", 2, 15,
                 """
                 The pool does not support on_watchdog = "restart". \
-                If the watchdog fires, the pool takes the action that is set in `on_crash`.
+                If the watchdog fires, the pool follows `on_crash` instead.
                 """
             ),
             (
                 "on_soft_reset = 'soft-reset'", 2, 17,
                 """
                 The pool does not support on_soft_reset = "soft-reset". \
-                If the guest requests a soft reset, the pool takes the action that is set in `on_reboot`.
+                If the guest requests a soft reset, the pool follows `on_reboot` instead.
                 """
             ),
             ("name = '12'", 2, 8, "The name 12 is a number. xl will mistake it for a domain ID."),
             (
                 "vif = [ 'mac=00:16:3e:00:00:01',\n 'mac=00163e000001' ]", 3, 2,
-                "Two interfaces of this domain have the MAC address 00:16:3e:00:00:01."
+                "Two network interfaces have the same MAC address, 00:16:3e:00:00:01."
             ),
             (
                 "OVM_domain_type = 'xen_hvm'", 2, 19,

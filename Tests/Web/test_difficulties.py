@@ -107,8 +107,6 @@ def test_advice_names_buttons_instead_of_commands(browser):
         "Stop the machine first: `ovm vm stop web01`.": "Stop the machine first.",
         "Tie the machine to that server: run `ovm vm set web01 --preferred SERVER`.":
             "Tie the machine to that server: make that server the only preferred server.",
-        "If you have a copy of the disk on another server, run `ovm vm set web01 --preferred SERVER` with the name of that server.":
-            "If you have a copy of the disk on another server, make that server the only preferred server.",
         "There is no task 4. `ovm task ls` lists the tasks.": "There is no task 4.",
         "Check whether the change was made. If you call the API directly, it is safe to repeat the request with the same Idempotency-Key.":
             "Check whether the change was made. If not, try again.",

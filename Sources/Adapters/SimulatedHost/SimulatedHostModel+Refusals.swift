@@ -38,7 +38,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .noSuchDomain(let number): "Domain \(number) does not exist."
         case .nameTaken(let name, let number): "The machine's name (\(name)) is already in use by domain \(number)."
         case .uuidTaken(let uuid, let number): "The machine's UUID (\(uuid)) is already in use by domain \(number)."
-        case .notEnoughMemory(let needed, let free): "The domain needs \(needed) of memory, but only \(free) are free."
+        case .notEnoughMemory(let needed, let free): "The virtual machine needs \(needed) of memory, but only \(free) are free."
         case .noMemory: "The memory size of the virtual machine is 0."
         case .noProcessor: "The domain is configured with no virtual CPU."
         case .unsupportedType(let type): "The hypervisor cannot run domains of the type \(type.rawValue)."
@@ -55,7 +55,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "The guest's memory cannot be dumped, because the guest (domain \(number)) has not crashed or shut down."
+            "The guest's memory cannot be dumped, because the guest (domain \(number)) is still active."
         case .notSuspended(let number): "The guest (domain \(number)) is not in the suspended state."
         case .suspendCutShort(let number):
             "The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run."

@@ -90,9 +90,9 @@ extension Agent {
         effects.append(
             .retire(
                 """
-                This server (\(name)) has lost pool data. It had stored the pool's changes up to number \(index), but the most recent \
-                changes are gone. The data directory was probably restored from an old copy. Run `ovm server remove \(name)` on another \
-                server. Then move the data directory of \(name) away, and run `ovm pool join` on \(name).
+                This server (\(name)) has lost pool data. It had stored the pool's changes up to number \(index), but some of those \
+                changes are now missing. The data directory was probably restored from an old copy. Run `ovm server remove \(name)` on \
+                another server. Then move the data directory of \(name) away, and run `ovm pool join` on \(name).
                 """))
     }
 

@@ -98,7 +98,7 @@ extension Agent {
                     """
                     Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
                     servers. The pool keeps the data that most voting servers have. In a tie, it keeps the master's data. If a server has \
-                    the wrong data, its agent stops. The log of that agent explains the repair.
+                    the wrong data, its agent stops. That agent's journal then tells you how to repair the server.
                     """))
         }
     }

@@ -156,7 +156,7 @@ struct DomainReconciler: Sendable {
         return AgentView(
             pool: pass.identity.pool, server: pass.identity.server, session: pass.session, now: pass.now, isStopping: pass.isStopping,
             limits: pass.limits,
-            sighting: here.map { "a copy of it is running outside the pool's control (domain \($0.domain) on server \(server))" }
+            sighting: here.map { "another instance of it is running outside the pool's control (domain \($0.domain) on server \(server))" }
                 ?? state.sightingWords(of: machine.id),
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, releasedPaths: state.settings.releasedPaths)
     }

@@ -49,7 +49,7 @@ package struct MachineStep: Sendable {
         guard shown != former else { return }
         note(
             .machineStatus,
-            "The \(action.noun) of virtual machine \(machine.name) failed. \(cause) The machine \(machine.status.predicate).")
+            "Virtual machine \(machine.name) could not be \(action.participle). \(cause) The machine \(machine.status.predicate).")
     }
 
     mutating func note(_ kind: PoolEventKind, _ text: String) { events.append(Event(kind: kind, text: text)) }
@@ -178,7 +178,7 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                Somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let \(name) connect. Switch \(name) off, \
+                The pool cannot control \(name), because `ovm pool recover` has shut that server out. Switch \(name) off, \
                 so that none of its virtual machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm \
                 server remove \(name)`. Afterwards, \(name) can join again with an empty data directory.
                 """
@@ -196,7 +196,7 @@ package struct ServerView: Sendable {
     /// `silenceAndCure` for a text about an unmanaged domain on the server.
     package var silenceAndCureOfStray: String {
         mustJoinAgain
-            ? cureOfSilence : "Server \(name) does not respond, so the pool assumes that the domain still runs. \(cureOfSilence)"
+            ? cureOfSilence : "Server \(name) does not respond, so the pool assumes that the machine still runs there. \(cureOfSilence)"
     }
 
     /// `cureOfSilence` for a task that the silence has interrupted.

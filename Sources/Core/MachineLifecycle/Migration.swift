@@ -183,4 +183,19 @@ extension MachineAction {
         case .changeDevice: "device change"
         }
     }
+
+    /// The action after "could not be".
+    var participle: String {
+        switch self {
+        case .start: "started"
+        case .stop: "stopped"
+        case .reboot: "rebooted"
+        case .pause: "paused"
+        case .unpause: "unpaused"
+        case .suspend: "suspended"
+        case .migrate: "migrated"
+        case .resize: "resized"
+        case .changeDevice: "reconfigured"
+        }
+    }
 }

@@ -111,7 +111,7 @@ extension MachineStep {
                 "Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable."
             )
         }
-        explain("A stop was requested for the suspended machine, so server \(server.name) is deleting the machine's saved memory.")
+        explain("Server \(server.name) is deleting the memory that a suspend has saved, because a stop was requested.")
     }
 
     /// Ends the stop of a suspended machine.

@@ -155,8 +155,8 @@ extension PlacementRefusal {
                 """
         case .diskElsewhere(let path, _):
             return """
-                \(Self.adviceAboutSharing(path)) If you have a copy of the disk on another server, run `ovm vm set \(machine) \
-                --preferred SERVER` with the name of that server. The machine then starts only there.
+                \(Self.adviceAboutSharing(path)) If another server has a copy of the disk, make that server the machine's only preferred \
+                server: `ovm vm set \(machine) --preferred SERVER`.
                 """
         case .diskServerUnknown(let path):
             return """
@@ -166,8 +166,8 @@ extension PlacementRefusal {
         case .seenOutside(let copy):
             return
                 """
-                To stop the copy of \(machine) that runs outside the pool's control, run `xl shutdown \(copy.domain)` on server \
-                \(copy.name). Then try again.
+                On server \(copy.name), \(machine) is running outside the pool's control. Run `xl shutdown \(copy.domain)` there, then try \
+                again.
                 """
         case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
         case .repositoryNotSeen(let repository, _):

@@ -17,7 +17,7 @@ extension PlacementDecision {
         if others.contains(where: { $0.free > chosen.free }) { return "That server fits the placement rules best" }
         let figures = suitable.prefix(4).map { "\($0.verdict.name) \($0.free / 10_000) % free" }.joined(separator: ", ")
         return others.contains { $0.free == chosen.free }
-            ? "It was a tie between the servers with the most free resources (\(figures))"
+            ? "No other suitable server has more free resources (\(figures))"
             : "That server has the most free resources (\(figures))"
     }
 }

@@ -169,7 +169,7 @@ package enum PlacementRefusal: Hashable, Sendable {
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
         if let vendor = gap.vendor {
-            return "has \(vendor) CPUs, but the machine needs the same CPU vendor as on server \(server)"
+            return "has \(vendor) CPUs, but the guest comes from server \(server), which has CPUs of another vendor"
         }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
@@ -181,7 +181,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         switch self {
         case .seenOutside(let sighting):
             """
-            cannot start the virtual machine, because a copy of the machine is running outside the pool's control (domain \
+            cannot start the virtual machine, because another instance of it is running outside the pool's control (domain \
             \(sighting.domain) on server \(sighting.name))
             """
         case .notPreferred: "is not a preferred server of this virtual machine"

@@ -78,13 +78,14 @@ package struct RuleConflict: Hashable, Sendable {
     /// The reason for refusing a server, as a text that follows its name.
     package var refusal: String {
         let reason = rule.map { "(rule \"\($0)\")" } ?? "(placement rule)"
+        let name = rule.map { " (\"\($0)\")" } ?? ""
         switch kind {
         case .antiAffinity:
             return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
-                ?? "would break an anti-affinity rule\(rule.map { " (\"\($0)\")" } ?? "")"
+                ?? "is not allowed for this virtual machine, because of an anti-affinity rule\(name)"
         case .affinity:
-            guard let partners else { return "would break an affinity rule\(rule.map { " (\"\($0)\")" } ?? "")" }
-            return "is excluded, because this virtual machine must stay together with \(partners) \(reason)"
+            guard let partners else { return "is not allowed for this virtual machine, because of an affinity rule\(name)" }
+            return "is not allowed, because the virtual machine must stay together with \(partners) \(reason)"
         }
     }
 

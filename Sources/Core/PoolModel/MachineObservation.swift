@@ -56,7 +56,7 @@ extension MachineStopReason {
         switch self {
         case .requested: "The virtual machine was stopped as requested."
         case .poweredOffItself: "The guest powered itself off."
-        case .rebootedItself: "The guest shut itself down for a reboot."
+        case .rebootedItself: "The guest asked for a reboot."
         case .crashed: "The guest crashed."
         case .vanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why."
         case .startFailed: "The start failed."

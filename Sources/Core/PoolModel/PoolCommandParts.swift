@@ -115,7 +115,7 @@ package struct MachineSighting: Hashable, Sendable {
     }
 
     /// The fact as a part of a sentence.
-    package var words: String { "a copy of it is running outside the pool's control (domain \(domain) on server \(name))" }
+    package var words: String { "another instance of it is running outside the pool's control (domain \(domain) on server \(name))" }
 }
 
 /// A join token as the pool stores it. The secret is stored only as a digest.

@@ -14,7 +14,8 @@ extension PoolState {
             throw Refused(
                 .accountTokenTaken,
                 """
-                The new token is identical to an existing one. Repeat the command. If you call the API directly, send another random token.
+                The new token is identical to an existing one. Repeat the command. If you call the API directly, generate a new random \
+                token and send that.
                 """)
         }
     }
@@ -27,7 +28,9 @@ extension PoolState {
         var changed = account
         changed.tokens = [token(NewAccountToken(digest: digest))]
         changed.certificateKey = nil
-        let replaced = account.certificateKey == nil ? "Its old token no longer works" : "Its old token and its certificate no longer work"
+        let replaced =
+            account.certificateKey == nil
+            ? "Its old token no longer works" : "The old token and the account's client certificate no longer work"
         try change(
             changed, .accountTokenReplaced,
             """
@@ -102,7 +105,9 @@ extension PoolState {
         changed.tokens.removeAll { $0.isSession && $0.number != used }
         let words = password == nil ? "no longer has a password" : "has a new password"
         let exception = changed.tokens.contains { $0.isSession } ? ", except the session that was used for this change" : ""
-        try change(changed, .accountPasswordChanged, "Account \(account.name) \(words). Its login sessions have ended\(exception).", entry)
+        try change(
+            changed, .accountPasswordChanged, "Account \(account.name) \(words). The account's login sessions have ended\(exception).",
+            entry)
     }
 
     private func checkIsActive(_ account: Account) throws(Refused) {

@@ -43,7 +43,7 @@ extension PoolState {
             }
             let reasons = Self.reasons(of: shown(decision, to: sight), limit: 3)
             return "No server can take the virtual machine now. \(reasons)`ovm vm explain \(machine.name)` shows all servers."
-        case .busy: return "The pool is starting other virtual machines first."
+        case .busy: return "The pool is starting other virtual machines first, and will start this one afterwards."
         case .ready: break
         }
         if let failure = awaited.failures.last {

@@ -118,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) contains system files, so you cannot open it to users. \
+                The folder \(folder) contains system files, so it cannot be allowed for the disks of users. \
                 Choose a folder that contains only disks.
                 """
             )
@@ -178,11 +178,17 @@ extension PoolState {
             texts.append("The CPU overcommit ratio was changed from \(former.overcommitRatio) to \(settings.overcommitRatio).")
         }
         if settings.voterLimit != former.voterLimit {
-            texts.append("The maximum number of voting servers was changed from \(former.voterLimit) to \(settings.voterLimit).")
+            texts.append(
+                """
+                The maximum number of servers that vote for the master was changed from \(former.voterLimit) to \(settings.voterLimit).
+                """)
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append("The pool now waits \(now) s before it replaces an unreachable voting server (before: \(before) s).")
+            texts.append(
+                """
+                The pool now waits \(now) s before it gives the vote of an unreachable server to another server (before: \(before) s).
+                """)
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")
@@ -198,8 +204,8 @@ extension PoolState {
             if settings.releasedPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
                 texts.append(
                     """
-                    \(PoolLimits.bounded(path)) was removed from the list of user disk paths. Users can still use the folder, because a \
-                    parent folder is in the list.
+                    \(PoolLimits.bounded(path)) was removed from the user disk paths (the folders in which users may keep disks). Users \
+                    can still use the folder, because a parent folder is in that list.
                     """)
                 continue
             }

@@ -109,16 +109,16 @@ extension PoolState {
         if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
             return """
                 The task needs a server with the role `utility`, but all such servers are in maintenance. \
-                A manager can end the maintenance: `ovm server maintenance off \(first)`.
+                An account with the role `manager` can end the maintenance: `ovm server maintenance off \(first)`.
                 """
         }
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
         guard case .prepare = job.subject else {
             return """
-                The task is waiting for a server that can access \
+                The task is waiting for a server that has the role `utility` and can access \
                 \(names.count > 1 ? "the repositories" : "repository") \
-                \(Self.enumeration(names.map { "\"\($0)\"" })). Only servers with the role `utility` run such tasks. `ovm storage show \
-                \(names.first?.text ?? "NAME")` lists the servers that have access.
+                \(Self.enumeration(names.map { "\"\($0)\"" })). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers that \
+                have access.
                 """
         }
         return "The task needs a server with the role `utility`, but none is available. `ovm server ls` shows each server's status."

@@ -118,7 +118,8 @@ extension PoolState {
         volume.state = .failed(cause: cause)
         volume.reserved = .zero
         store(volume)
-        let reason = isRefused ? "" : ", because its \(work) did not finish"
+        // The cause of an uploaded file is usually about its content. "Creation" would suggest that the upload was interrupted.
+        let reason = isRefused || volume.kind == .package && work == "creation" ? "" : ", because its \(work) did not finish"
         note(entry, volume, .volumeFailed, "\(volume.subject) is unusable\(reason). \(cause)")
     }
 

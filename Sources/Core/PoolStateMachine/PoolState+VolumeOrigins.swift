@@ -45,7 +45,7 @@ extension PoolState {
         throw Refused(
             .invalidValue,
             """
-            \(kind.subject(name)) cannot be \(deed). Only \(other) can be \(deed). Set the request's field `kind` to \
+            The request has `kind` set to `\(kind.rawValue)`, so "\(name)" cannot be \(deed). Only \(other) can be \(deed). Set `kind` to \
             \(kinds.map { "`\($0.rawValue)`" }.joined(separator: " or ")).
             """)
     }

@@ -15,7 +15,10 @@ extension PoolState {
         guard definitions.count <= PoolLimits.volumesPerCommand else {
             throw Refused(
                 .invalidValue,
-                "One request can create at most \(PoolLimits.volumesPerCommand) disks and ISO files. Request fewer at a time.")
+                """
+                One request can create at most \(PoolLimits.volumesPerCommand) disks and ISO files. This request would create more. Create \
+                fewer at a time.
+                """)
         }
         guard volumes.count + definitions.count <= PoolLimits.volumes else {
             throw Refused(

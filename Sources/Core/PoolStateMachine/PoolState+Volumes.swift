@@ -149,7 +149,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) is part of template "\(template.name)", so you cannot \(failure) this disk alone. \
+                \(volume.subject) is part of template "\(template.name)", so you cannot \(failure) this disk separately. \
                 \(advice) instead: `ovm template approve \(template.name)\(option)`.
                 """)
         }
@@ -159,7 +159,7 @@ extension PoolState {
             throw Refused(
                 .volumeStateForbids,
                 """
-                \(volume.subject) cannot be approved for all accounts, because \(reason). Instead, create a template \
+                \(volume.subject) cannot be approved for shared use, because \(reason). Instead, create a template \
                 from \(source), and approve the template.
                 """)
         }

@@ -338,7 +338,7 @@ extension RaftNode {
     mutating func transferLeadership(to wanted: ServerID?) {
         guard role == .leader else { return }
         guard let target = wanted ?? bestSuccessor, target != id, configuration.voters.contains(target) else {
-            return effects.append(.notice("This server tried to hand over the master role, but no other voting server can take over."))
+            return effects.append(.notice("This server tried to hand over the master role, but no other server can take over."))
         }
         if let current = leading.transfer, wanted == nil || current.target == target { return }
         beginTransfer(to: target, stepsDown: leading.transfer?.stepsDown ?? false)

@@ -32,7 +32,7 @@ export function withoutCommands(text) {
       .replace(/Use `--(memory|vcpus) \w+( --vcpus \w+)?`, or omit `--start` to create \S+ without starting it/, (_, option, both) =>
         option === "memory" ? `Choose less memory${both ? " and fewer virtual CPUs" : ""}` : "Choose fewer virtual CPUs",
       )
-      .replace(/run `ovm vm set \S+ --preferred SERVER`(?: with the name of that server)?/g, "make that server the only preferred server")
+      .replace(/run `ovm vm set \S+ --preferred SERVER`/g, "make that server the only preferred server")
       .replace("If you call the API directly, it is safe to repeat the request with the same Idempotency-Key", "If not, try again")
       .replace(/,? (?:for example )?with `--(?:soft|group \S+)`/g, "")
       // "To start the machine, run `ovm vm start web01`."

@@ -23,7 +23,7 @@ package enum ClientError: Error, Hashable, Sendable {
 
     private static let noMaster = "No Server Pool Master can be reached."
     package static let cureOfNoMaster =
-        "If agents are down, start them: `systemctl start ovm-agent`. More than half of the voting servers must be running."
+        "If agents are down, start them: `systemctl start ovm-agent`. More than half of the servers that elect the master must be running."
     package static let cureOfOtherVersion = "Check that this computer and the server run the same version of ovm."
     static let cureOfUnresolvedHost = "Check DNS and /etc/hosts on this computer."
     static let cureOfBug = "Report this as a bug in ovm."
@@ -40,7 +40,7 @@ package enum ClientError: Error, Hashable, Sendable {
             ([Self.noMaster] + cause.split(separator: "\n").map(String.init) + [cure].compactMap(\.self)).joined(separator: " ")
         case .outcomeUnknown(let cause):
             "The outcome of the request is unknown. \(cause) Wait a moment, then check the result. "
-                + "If the change is missing or incomplete, repeat the command."
+                + "If the command did not do all of its work, repeat it."
         case .taskOutOfReach(let task):
             """
             Task \(task) was started, but its result is unknown, because contact with the Server Pool Master was lost. Wait a moment, then \

@@ -95,7 +95,7 @@ extension PeerNetwork {
     func lost(_ route: PeerRoute, _ id: PeerConnectionID, cause: String?) {
         guard let link = outgoing[route], link.holds(id) else { return }
         guard case .connected(_, let since) = link.state else {
-            return attemptFailed(route, cause ?? "the server closed the connection before it accepted this agent")
+            return attemptFailed(route, cause ?? "the server closed the connection without accepting this agent")
         }
         // Only a connection that lasted resets the pause. Otherwise two agents with the same certificate would replace each other without
         // any pause.

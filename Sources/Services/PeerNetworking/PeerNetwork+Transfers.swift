@@ -217,7 +217,10 @@ extension PeerNetwork: TransferPort {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
                 network.refuse(
-                    id, stream, "After \(patience.components.seconds) s, it was still not ready to receive the virtual machine.")
+                    id, stream,
+                    """
+                    After \(patience.components.seconds) s, the target server was still not ready to receive the virtual machine.
+                    """)
             }
         }
         board.calls[id] = TransferBoard.Call(attempt: attempt, server: server, stream: stream, timer: timer)

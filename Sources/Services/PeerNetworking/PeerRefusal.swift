@@ -25,13 +25,13 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .notIntroducedInTime: "the other side did not complete the handshake in time"
         case .withoutIdentity: "the certificate of the other side is not an ovm server certificate"
         case .notAMember(let server): "the other side (server number \(server)) is not a current member of the pool"
-        case .anotherServer(let name): "another server (\(name)) answers at that address"
+        case .anotherServer(let name): "the wrong server (\(name)) answered"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, _):
-            "somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let this server connect"
+            "`ovm pool recover` has shut this server out of the pool"
         case .anotherGeneration(false, let name):
             """
-            somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let \(name) connect. The log on \(name) \
+            `ovm pool recover` has shut the other server (\(name)) out of the pool. The log on \(name) \
             explains how that server can join again: `journalctl -u ovm-agent`
             """
         case .replaced: "a newer connection took its place"

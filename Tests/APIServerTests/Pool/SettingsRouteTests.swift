@@ -104,6 +104,9 @@ struct SettingsRouteTests {
         #expect(diff.objects.map(\.kind) == ["pool"])
         #expect(diff.objects.first?.fields == [FieldDiffDocument(name: "voterLimit", before: "5", after: "3")])
         #expect(diff.objects.first?.entries.map(\.reason) == ["two sites"])
-        #expect(diff.objects.first?.entries.map(\.message) == ["The maximum number of voting servers was changed from 5 to 3."])
+        #expect(
+            diff.objects.first?.entries.map(\.message) == [
+                "The maximum number of servers that vote for the master was changed from 5 to 3."
+            ])
     }
 }

@@ -32,8 +32,8 @@ struct FolderEngine: FileEngine {
             throw .other(
                 """
                 The file \(root.path)/\(RepositoryMarker.name) is damaged. Check with `ovm storage ls` whether the pool already has a \
-                repository in \(root.path). If it has none, delete the damaged file and try again. If it has one, look up that \
-                repository's UUID with `ovm storage show NAME`. Then write that UUID into the damaged file, in the form {"identity": \
+                repository in \(root.path). If no repository is listed there, delete the damaged file and try again. Otherwise, look up \
+                that repository's UUID with `ovm storage show NAME`. Then write that UUID into the damaged file, in the form {"identity": \
                 "UUID"}.
                 """)
         }

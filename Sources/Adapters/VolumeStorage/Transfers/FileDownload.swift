@@ -26,7 +26,7 @@ struct FileDownload {
                 throw .other(
                     url == self.url
                         ? """
-                        The download address is not valid. It must begin with http:// or https://. It must not contain spaces or non-ASCII \
+                        The download address is not valid. Write it like https://example.org/debian.iso, without spaces or non-ASCII \
                         characters.
                         """
                         : "The download was redirected to an unsupported address. Download the file to your computer, then upload it.")

@@ -17,13 +17,13 @@ package enum PseudoTerminal {
         }
         let descriptor = Glibc.open(path, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else {
-            throw .lost(cause: "The domain's console \(path) cannot be opened: \(String(cString: strerror(errno))).")
+            throw .lost(cause: "The virtual machine's console \(path) cannot be opened: \(String(cString: strerror(errno))).")
         }
         var settings = termios()
         guard tcgetattr(descriptor, &settings) == 0 else {
             let reason = String(cString: strerror(errno))
             close(descriptor)
-            throw .lost(cause: "The domain's console \(path) is not available: \(reason).")
+            throw .lost(cause: "The virtual machine's console \(path) is not available: \(reason).")
         }
         cfmakeraw(&settings)
         tcsetattr(descriptor, TCSANOW, &settings)
@@ -35,7 +35,7 @@ package enum PseudoTerminal {
         } catch {
             close(descriptor)
             let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error)"
-            throw .lost(cause: "The domain's console \(path) cannot be read: \(reason).")
+            throw .lost(cause: "The virtual machine's console \(path) cannot be read: \(reason).")
         }
     }
 }

@@ -82,7 +82,7 @@ extension XenHypervisor: ConsolePort {
                 }
         } catch {
             throw .lost(
-                cause: "The display does not answer on the virtual machine's server (VNC on \(address.host), port \(address.port)).")
+                cause: "The virtual machine's VNC display does not answer (address \(address.host), port \(address.port)).")
         }
     }
 }

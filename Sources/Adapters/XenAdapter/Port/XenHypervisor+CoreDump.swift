@@ -45,7 +45,7 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
-            let tooEarly = "A dump is possible only after the guest has crashed or shut down."
+            let tooEarly = "Only a halted guest can be dumped, but this guest is still active."
             throw XenFailure(what, reason: info.dying ? "The memory dump was interrupted, because the domain was destroyed." : tooEarly)
         }
         return info.current_memkb * 1_024

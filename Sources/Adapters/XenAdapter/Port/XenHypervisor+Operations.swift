@@ -174,7 +174,7 @@ extension XenHypervisor {
                 throw XenFailure(
                     what,
                     reason: """
-                        The domain needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. \
+                        The virtual machine needs \(needed / 1_024) MiB, but Xen has only \(free / 1_024) MiB free. \
                         Free some memory on the server.
                         """)
             }

@@ -98,7 +98,7 @@ package final class XenHypervisor: HypervisorPort {
             if isNews {
                 log.warning(
                     """
-                    The agent cannot read the free space of its storage roots (\(paths.joined(separator: ", "))), because at least one \
+                    The agent cannot read the free space of its storage folders (\(paths.joined(separator: ", "))), because at least one \
                     of them does not respond. The agent reports the last known values.
                     """)
             }

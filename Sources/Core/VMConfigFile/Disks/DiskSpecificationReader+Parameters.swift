@@ -120,7 +120,7 @@ extension DiskSpecificationReader {
     mutating func setSpecification(_ value: Substring) throws(DomainConfigurationError) {
         guard value == "xen" || value == "virtio" else {
             if value.isEmpty { return }
-            throw refusal(cause: "The disk parameter `specification` cannot be \(DisplayText.quoted(value)).", cure: "Write xen or virtio.")
+            throw refusal(cause: "The value of `specification` cannot be \(DisplayText.quoted(value)).", cure: "Write xen or virtio.")
         }
         disk.specification = try once(.specification, disk.specification, value)
     }

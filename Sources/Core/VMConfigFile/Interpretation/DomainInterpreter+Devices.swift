@@ -32,7 +32,7 @@ extension DomainInterpreter {
             }
             for note in reader.notes { warnings.add(note, at: element.position) }
             if let mac = reader.interface.mac, !addresses.insert(mac).inserted {
-                warnings.add("Two interfaces of this domain have the MAC address \(mac).", at: element.position)
+                warnings.add("Two network interfaces have the same MAC address, \(mac).", at: element.position)
             }
             interfaces.append(reader.interface)
         }

@@ -14,7 +14,8 @@ extension DomainInterpreter {
                 cure: "Raise `maxmem`, or omit it.")
         }
         if memory == nil && maximum == nil {
-            warnings.add("The key `memory` is missing. The domain gets the default, \(DomainSettings.defaultMemoryMebibytes) MiB.", at: end)
+            warnings.add(
+                "The key `memory` is missing. The virtual machine gets the default, \(DomainSettings.defaultMemoryMebibytes) MiB.", at: end)
         }
         // Without memory, xl starts the domain with maxmem.
         let start = memory?.value ?? maximum?.value ?? DomainSettings.defaultMemoryMebibytes
@@ -76,7 +77,7 @@ extension DomainInterpreter {
         warnings.add(
             """
             The pool does not support \(event.key) = \(DisplayText.quoted(value)). \
-            \(condition), the pool takes the action that is set in `\(counted.key)`.
+            \(condition), the pool follows `\(counted.key)` instead.
             """,
             at: position)
     }

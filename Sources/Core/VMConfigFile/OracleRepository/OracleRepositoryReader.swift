@@ -76,7 +76,7 @@ struct OracleRepositoryReader {
     private mutating func readMachine(in folder: String, _ kind: OracleFolder) {
         let path = "\(folder)/vm.cfg"
         guard fileByPath[path] != nil else {
-            return report(folder, "\(folder) has no vm.cfg, so it is not a virtual machine. Restore that file, or delete the folder.")
+            return report(folder, "\(folder) has no vm.cfg, so it is not a virtual machine. Restore the vm.cfg, or delete the folder.")
         }
         guard let text = configurations[path] else {
             return report(path, "\(path) could not be read. Check its permissions, then try again.")

@@ -50,9 +50,9 @@ package enum HistoryText {
         let span = "\(diff.from) (\(QuantityText.time(diff.fromTime))) to \(diff.to) (\(QuantityText.time(diff.toTime)))"
         guard diff.objectCount > 0 else { return "Nothing changed from index \(span).\n" }
         let rest = diff.objectCount - diff.objects.count
-        let omitted = rest == 1 ? "one more object" : "\(rest) more objects"
+        let omitted = rest == 1 ? "One changed object is" : "\(rest) changed objects are"
         let advice = "Run `ovm pool diff` with a shorter range than \(diff.from)..\(diff.to)."
-        let more = rest > 0 ? "\nThe list is cut off here, and omits the changes of \(omitted). \(advice)\n" : ""
+        let more = rest > 0 ? "\nThe list is cut off here. \(omitted) not shown. \(advice)\n" : ""
         return "From index \(span):\n" + diff.objects.map { "\n" + text(of: $0) }.joined() + more
     }
 

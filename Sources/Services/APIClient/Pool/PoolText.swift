@@ -39,13 +39,14 @@ package enum PoolText {
     /// The warning for a user disk path that is outside the storage of all servers. The pool accepts it, because storage can come later.
     package static func warning(ofAllowed path: String, on servers: [ServerDocument], _ repositories: [RepositoryDocument]) -> String? {
         let roots = servers.flatMap { $0.facts?.storageRoots ?? [] }.map(\.path)
-        guard !roots.contains(where: { StoragePath.isAt(path, orBelow: $0) || StoragePath.isBelow($0, path) }) else { return nil }
+        func overlaps(_ folder: String) -> Bool { StoragePath.isAt(path, orBelow: folder) || StoragePath.isBelow(folder, path) }
+        guard !roots.contains(where: overlaps) else { return nil }
         // Placement accepts only the volumes of such a repository. All other files must be below a storage root.
-        if let repository = repositories.first(where: { StoragePath.isAt(path, orBelow: $0.location) }) {
+        if let repository = repositories.first(where: { overlaps($0.location) }) {
             return TextTable.printable(
                 """
-                \(path) is in repository "\(repository.name)". Virtual machines can use only the repository's own disks there, not other \
-                files. To make a disk from a file, run `ovm disk import FILE`.
+                In \(path), virtual machines can use only the disks of repository "\(repository.name)". They cannot use other files. To \
+                make a disk from a file, run `ovm disk import FILE`.
                 """)
         }
         return """

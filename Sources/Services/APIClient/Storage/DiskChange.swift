@@ -58,8 +58,8 @@ extension PoolClient {
         return DiskChange(
             changed: changed,
             note: """
-                If this disk (\(found.device)) was the boot disk, the guest will not boot. To attach the disk again, run \
-                `ovm vm disk attach \(machine) '\(found.text(named: name))'`.
+                The detached disk (\(found.device)) may have been the boot disk. If so, the guest will not boot. To attach the disk again, \
+                run `ovm vm disk attach \(machine) '\(found.text(named: name))'`.
                 """)
     }
 }

@@ -68,7 +68,7 @@ extension PoolAPI {
 
     static func beyondLog(_ index: LogIndex, _ applied: LogIndex) -> APIRefusal {
         APIRefusal(
-            .notFound, cause: "Index \(index) does not exist yet. The pool's log ends at index \(applied).",
+            .notFound, cause: "The pool's log has no index \(index) yet. The newest index is \(applied).",
             cure: "Ask for index \(applied) or lower."
         )
     }
@@ -88,7 +88,7 @@ extension PoolAPI {
         switch refusal {
         case .notKept(let first):
             var gone = APIRefusal(
-                .gone, cause: "Index \(index) is too old. The history on this server begins at index \(first).",
+                .gone, cause: "The history on this server does not go back to log index \(index). The oldest index is \(first).",
                 cure: "Ask for index \(first) or later, or try another server, which may have a longer history.")
             gone.problem.firstIndex = first.number
             return gone

@@ -45,7 +45,7 @@ extension PoolView {
         case .blocked: server.obstacle
         case .dead where server.mustJoinAgain:
             """
-            Somebody has rebuilt the pool (`ovm pool recover`), and the rebuilt pool does not let \(server.name) connect. Run `ovm server \
+            Server \(server.name) cannot connect, because `ovm pool recover` has shut it out of the pool. Run `ovm server \
             remove \(server.name)`. Then the server can join again with an empty data directory.
             """
         case .dead:

@@ -199,7 +199,7 @@ private struct VolumeNames: Sendable {
             .conflict,
             cause:
                 "The pool found no free name for the new disk. It tried names like \"\(beginning)-\(word)1\".",
-            cure: "Delete a disk with such a name if you no longer need it. `ovm disk ls` lists the disks.")
+            cure: "If you no longer need a disk with a similar name, delete that disk. `ovm disk ls` lists the disks.")
     }
 }
 

@@ -49,7 +49,8 @@ struct EventCommand: AsyncParsableCommand {
                     filter: filter.text(from: from?.time, to: to?.time))
                 try console.show(list) { EventText.table(of: list.events) }
                 if list.events.isEmpty, filter.isSet, console.answers.isForPeople {
-                    Console.note("No event matches. To see the names that you can filter by, run `ovm event ls -o wide`.\n")
+                    Console.note(
+                        "No event matches. To see which objects, accounts and kinds the events have, run `ovm event ls -o wide`.\n")
                 }
                 if let index = list.tagsMissingThrough {
                     Console.note(

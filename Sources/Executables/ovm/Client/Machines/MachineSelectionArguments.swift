@@ -45,7 +45,7 @@ struct BulkConfirmation {
     func check(_ names: [String]) throws {
         guard !isGiven else { return }
         let shown = names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and \(names.count - 8) more" : "")
-        let deed = "This would \(verb) \(names.count) virtual machines\(manner): \(shown)."
+        let deed = "This would \(verb) \(QuantityText.count(names.count, "virtual machine"))\(manner): \(shown)."
         Console.complain(TextTable.printable("\(deed) Confirm with --yes."))
         throw ExitCode(1)
     }

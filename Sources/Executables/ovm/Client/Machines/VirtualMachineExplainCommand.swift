@@ -11,8 +11,8 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
             local disk space. The lowest of these four percentages is the server's score. If a server cannot run the virtual machine, the \
             table shows the reason instead.
 
-            `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). If several servers break equally \
-            few rules, the one with the highest score wins.
+            `ovm vm start` chooses the server that breaks the fewest soft rules (see `ovm rule --help`). If there is a tie, the server \
+            with the highest score wins.
 
             With -f, the command shows where a new virtual machine with that vm.cfg would start. Nothing is created.
 
@@ -49,7 +49,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
             throw ValidationError(
                 """
                 In this command, --preferred and --tag work only together with -f FILE. For a virtual machine that is \
-                already in the pool, omit both options.
+                already in the pool, omit --preferred and --tag.
                 """
             )
         }
