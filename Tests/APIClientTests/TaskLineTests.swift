@@ -60,7 +60,8 @@ struct TaskLineTests {
         var line = TaskLine(isTerminal: false)
 
         #expect(line.text(of: task("running", "waiting for the guest to shut down"), after: .seconds(2)) != nil)
-        #expect(line.text(of: task("running", "waiting for its server", cause: cause), after: .seconds(4)) == "stop web01: \(cause)\n")
+        #expect(
+            line.text(of: task("running", "waiting for its server", cause: cause), after: .seconds(4)) == "Task 7 (stop web01): \(cause)\n")
     }
 
     @Test("the cause of a delay is shown once, in its own line")
@@ -71,14 +72,15 @@ struct TaskLineTests {
         var oneOfMany = TaskLine(isTerminal: false, isOneOfMany: true)
 
         #expect(plain.text(of: task("waiting", cause: silent), after: .milliseconds(900)) == nil)
-        #expect(plain.text(of: task("waiting", cause: silent), after: .seconds(1)) == "stop web01: \(silent)\n")
+        #expect(plain.text(of: task("waiting", cause: silent), after: .seconds(1)) == "Task 7 (stop web01): \(silent)\n")
         #expect(plain.text(of: task("waiting", cause: silent), after: .seconds(2)) == nil)
-        #expect(plain.text(of: task("running", "waiting to try again", cause: full), after: .seconds(3)) == "stop web01: \(full)\n")
+        #expect(
+            plain.text(of: task("running", "waiting to try again", cause: full), after: .seconds(3)) == "Task 7 (stop web01): \(full)\n")
         #expect(plain.text(of: task("running", "destroying domain", cause: full), after: .seconds(4)) == "stop web01: destroying domain\n")
         #expect(
             terminal.text(of: task("waiting", cause: silent), after: .seconds(1))
-                == "\r\u{1B}[Kstop web01: \(silent)\n\r\u{1B}[Kstop web01: waiting, 1 s")
+                == "\r\u{1B}[KTask 7 (stop web01): \(silent)\n\r\u{1B}[Kstop web01: waiting, 1 s")
         #expect(oneOfMany.text(of: task("running", "destroying domain"), after: .seconds(1)) == nil)
-        #expect(oneOfMany.text(of: task("waiting", cause: silent), after: .seconds(1)) == "stop web01: \(silent)\n")
+        #expect(oneOfMany.text(of: task("waiting", cause: silent), after: .seconds(1)) == "Task 7 (stop web01): \(silent)\n")
     }
 }

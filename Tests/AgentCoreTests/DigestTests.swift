@@ -104,7 +104,7 @@ struct DigestTests {
 
         #expect(afterOne == [])
         #expect(scene.halts.count == 1)
-        #expect(scene.halts.first?.contains("than most voting servers (2, 3)") == true)
+        #expect(scene.halts.first?.contains("differs from the data of the majority (2, 3)") == true)
     }
 
     @Test("a server with the state of the majority continues although the master's state differs, and logs that")

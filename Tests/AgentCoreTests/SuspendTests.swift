@@ -89,7 +89,9 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .error)
-        #expect(found.cause == "The guest did not wake up again after a failed suspend or migration. It does not.")
+        #expect(
+            found.cause
+                == "A suspend or a migration did not finish, and left the guest frozen. It does not.")
     }
 
     @Test("the next run of the agent repeats a suspend that was interrupted, and completes it")

@@ -30,10 +30,10 @@ struct DescriptorTests {
             (
                 "<a><b></a>", 1,
                 """
-                has a closing tag without a matching opening tag
+                has a closing XML tag without a matching opening tag
                 """
-            ), ("<a>", 1, "ends before all elements are closed"), ("", 1, "ends before all elements are closed"),
-            ("<a b=c>", 1, "has an attribute without quotation marks"), ("x<a/>", 1, "has text outside of its XML elements"),
+            ), ("<a>", 1, "has incomplete XML"), ("", 1, "has incomplete XML"),
+            ("<a b=c>", 1, "has an XML attribute without quotation marks"), ("x<a/>", 1, "has text outside of its XML elements"),
             (String(repeating: "<a>", count: 40), 1, "has XML elements that are nested too deeply"),
         ])
     func refusesXML(text: String, line: Int, reason: String) {

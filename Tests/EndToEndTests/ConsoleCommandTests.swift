@@ -212,7 +212,7 @@ struct ConsoleCommandTests {
         #expect(viewer.isOneSentenceOfEach, "\(viewer.errors)")
 
         let early = try self.session(atTerminal: false, "vm", "vnc", machine)
-        try early.sees("has no display yet. Leave this command running. Run `ovm vm start \(machine)`")
+        try early.sees("has no display yet. Keep this terminal open. Run `ovm vm start \(machine)`")
         try early.sees("connect a VNC viewer")
         kill(early.process.processIdentifier, SIGKILL)
         #expect(try ovm("vm", "start", machine).status == 0)

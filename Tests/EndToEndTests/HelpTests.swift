@@ -73,7 +73,7 @@ struct HelpTests {
     func explainsStorageRoots() throws {
         let help = try ProgramScene().run("pool", "bootstrap", "--help").output
 
-        #expect(help.contains("is called a storage root"), "\(help)")
+        #expect(help.contains("A storage root: a folder"), "\(help)")
     }
 
     @Test("every command without subcommands has an example")

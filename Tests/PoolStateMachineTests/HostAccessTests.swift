@@ -44,7 +44,7 @@ struct HostAccessTests {
             expectRefused(outcome, .administratorNeeded)
             guard case .refused(let refusal) = outcome else { return }
             #expect(refusal.message.split(separator: ". ").count == 2, "more than a cause and a cure: \(refusal.message)")
-            #expect((settings ?? []).allSatisfy(refusal.message.contains), "\(refusal.message)")
+            #expect(settings == nil || refusal.message.contains("use `bootloader`, vif 0 with `script`,"), "\(refusal.message)")
         }
         let definition = try PoolScene.definition(hostSettings: ["bootloader"])
         #expect(isDone(scene.apply(.createMachine(definition), by: .root(PoolScene.one))))
@@ -184,7 +184,7 @@ struct HostAccessTests {
         scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users//"])))
 
         #expect(scene.state.settings.releasedPaths == ["/dev/mapper"])
-        let withdrawal = "Accounts with the role `user` or `manager` are no longer allowed to use the files in /OVS/users as disks."
+        let withdrawal = "Accounts with the role `user` or `manager` are no longer allowed to attach disk files from /OVS/users."
         #expect(scene.state.events.events.last?.text == withdrawal)
     }
 

@@ -81,7 +81,7 @@ struct MachineVolumeTests {
         #expect(cause.contains("Task \(task) failed or was cancelled"))
         let start = pool.scene.apply(.startMachine(machine.id))
         expectRefused(start, .noServerFits)
-        #expect(Self.message(start).contains("cannot use the disk \"b\", because that disk is in an error state"))
+        #expect(Self.message(start).contains("cannot use the disk or ISO file \"b\", which is in an error state"))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -97,7 +97,7 @@ struct MachineVolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(early, .noServerFits)
-        #expect(Self.message(early).contains("Server alpha cannot use the disk \"web\", because that disk is still being created"))
+        #expect(Self.message(early).contains("Server alpha cannot use the disk or ISO file \"web\", which is still being created"))
         #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
         try pool.scene.start(machine.id)
     }

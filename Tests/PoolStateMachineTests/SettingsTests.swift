@@ -51,7 +51,7 @@ struct SettingsTests {
             events.map(\.text) == [
                 "The CPU overcommit ratio was changed from 4 to 6.",
                 "The maximum number of servers that vote for the master was changed from 5 to 3.",
-                "The pool now waits 3600 s before it gives the vote of an unreachable server to another server (before: 600 s).",
+                "The setting --voter-replacement was changed from 600 s to 3600 s.",
             ])
         #expect(events.allSatisfy { $0.kind == "setting-changed" && $0.objectKind == "pool" && $0.object == "test" })
         #expect(events.allSatisfy { $0.principal == "operator root" && $0.reason == "two sites" && $0.time == scene.state.poolTime })

@@ -38,7 +38,7 @@ struct TimeTests {
         #expect(corrected.milliseconds == scene.clock - 1 && scene.state.poolTime.milliseconds == scene.clock)
         let event = scene.state.events.events.last { $0.kind == "time-corrected" }
         #expect(event?.principal == "operator root" && event?.reason == "NTP" && event?.time == corrected)
-        #expect(event?.text.hasPrefix("The pool's time was 364 days ahead") == true, "\(event?.text ?? "")")
+        #expect(event?.text.hasPrefix("The pool's internal clock was 364 days ahead") == true, "\(event?.text ?? "")")
         #expect(scene.state.settings == PoolSettings())
         #expect(scene.state.inconsistency == nil)
     }

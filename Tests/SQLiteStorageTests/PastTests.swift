@@ -203,7 +203,7 @@ struct PastTests {
 
         let refused = await refusal { () throws(PastError) in _ = try await storage.pastBeginning(before: LogIndex(8)) }
 
-        let reason = "The agent has already closed the database in order to stop."
+        let reason = "The agent is shutting down, and has already closed the database."
         #expect(refused == .failed(.cannotOpen(path: folder.database, reason: reason)))
     }
 }

@@ -142,7 +142,9 @@ struct RoundTripTests {
         let outcomes = storage.perform([RaftWrite(sequence: 1, entries: [entry(1, term: 1)])])
 
         #expect(
-            outcomes.errors == [.cannotOpen(path: folder.database, reason: "The agent has already closed the database in order to stop.")])
+            outcomes.errors == [
+                .cannotOpen(path: folder.database, reason: "The agent is shutting down, and has already closed the database.")
+            ])
     }
 
     @Test("too many waiting writes end the storage, and the errors come in order")

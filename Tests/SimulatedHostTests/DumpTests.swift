@@ -33,7 +33,7 @@ import Testing
         _ = scene.begin(.destroy(domain: running))
         let told = scene.elapse(1_000)
 
-        let cause = "The guest's memory cannot be dumped, because the guest (domain 1) is still active."
+        let cause = "The guest's memory cannot be dumped, because the guest (domain 1) is still running."
         #expect(refused == .failed(cause: cause))
         #expect(told.contains(.completed(dump, .failed(cause: "Domain 1 does not exist."))))
         #expect(!told.events.contains { $0.contains("dumped") })

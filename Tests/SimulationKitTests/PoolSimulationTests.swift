@@ -145,7 +145,7 @@ import Testing
         let report = PoolSimulation(failing).run()
 
         #expect(report.violations.count == 1)
-        let finding = "has different pool data than most voting servers"
+        let finding = "has pool data that differs from the data of the majority"
         #expect(report.violations.first?.sentence.contains(finding) == true, "\(report.violations)")
     }
 

@@ -108,8 +108,8 @@ def test_advice_names_buttons_instead_of_commands(browser):
         "Tie the machine to that server: run `ovm vm set web01 --preferred SERVER`.":
             "Tie the machine to that server: make that server the only preferred server.",
         "There is no task 4. `ovm task ls` lists the tasks.": "There is no task 4.",
-        "Check whether the change was made. If you call the API directly, it is safe to repeat the request with the same Idempotency-Key.":
-            "Check whether the change was made. If not, try again.",
+        "Check whether your request was carried out. If you call the API directly, it is safe to repeat the request with the same Idempotency-Key.":
+            "Check whether your request was carried out. If not, try again.",
     }
     # The served pages are packed into one file, so an empty page loads this module from its source.
     source = (HERE / "../../Sources/Pages/base/sentences.js").read_text()

@@ -41,7 +41,7 @@ package enum CertificateError: Error, Hashable, Sendable, CustomStringConvertibl
         case .nameRefused(let name):
             """
             The name \(name.debugDescription) is neither an IP address nor a valid DNS name (letters, digits, hyphens and dots). \
-            Repeat the command with `--query HOST:PORT`, the address at which clients reach this server.
+            In `--query HOST:PORT`, enter a valid host at which clients can reach this server.
             """
         case .keyFileUnsafe(let path, let reason):
             """

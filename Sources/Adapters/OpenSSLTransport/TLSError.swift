@@ -36,13 +36,13 @@ package enum TLSError: Error, Hashable, Sendable, CustomStringConvertible {
             Also compare their clocks.
             """
         case .alertReceived(let alert):
-            "The other side reported an error (\(alert)). Look for the cause in the log on that side."
+            "The other side reported an error (\(alert)). The log on that side may show the cause."
         case .handshakeFailed(let queue):
             "The TLS handshake failed\(queue.clause). Check that the client uses the right port and the same TLS version as the server."
         case .handshakeTimedOut(let time):
             "The other side did not finish the TLS handshake within \(time). Check the network and the agent on the other side."
         case .closedDuringHandshake:
-            "The other side closed the connection during the TLS handshake. Look for the cause in the log on that side."
+            "The other side closed the connection during the TLS handshake. The log on that side may show the cause."
         case .truncated:
             "The connection was closed unexpectedly."
         case .protocolViolated(let queue):

@@ -104,7 +104,7 @@ package final class SQLitePoolStorage: StoragePort {
             // After a failure, do not even try this. The disk may have lost pages that the kernel treats as written (hazard B17).
             if failure == nil { attempt { () throws(StorageError) in try connection.makeDurable() } }
             attempt { () throws(StorageError) in try connection.close() }
-            fail(.cannotOpen(path: path, reason: "The agent has already closed the database in order to stop."))
+            fail(.cannotOpen(path: path, reason: "The agent is shutting down, and has already closed the database."))
         }
         // All reads are answered before this returns, because the event loops that receive the answers end next.
         decoder.sync {}

@@ -55,7 +55,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .badName: "The domain's name is empty or longer than \(ForeignDomain.longestName) bytes."
         case .badDuration: "The duration of the injected fault is below zero or longer than a day."
         case .notEnded(let number):
-            "The guest's memory cannot be dumped, because the guest (domain \(number)) is still active."
+            "The guest's memory cannot be dumped, because the guest (domain \(number)) is still running."
         case .notSuspended(let number): "The guest (domain \(number)) is not in the suspended state."
         case .suspendCutShort(let number):
             "The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run."

@@ -83,9 +83,9 @@ extension Agent {
         let name = serverName(identity.server)
         halt(
             """
-            This server (\(name)) has different pool data than most voting servers (\(names)). The difference was found at log entry \
-            \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server. Then, on \
-            \(name), rename the data directory and run `ovm pool join`.
+            This server (\(name)) has pool data that differs from the data of the majority (\(names)). The difference was found at log \
+            entry \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server. Then, \
+            on \(name), rename the data directory and run `ovm pool join`.
             """, &effects)
     }
 
@@ -97,7 +97,7 @@ extension Agent {
                     .error,
                     """
                     Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
-                    servers. The pool keeps the data that most voting servers have. In a tie, it keeps the master's data. If a server has \
+                    servers. The pool keeps the data of the majority. In a tie, it keeps the master's data. If a server has \
                     the wrong data, its agent stops. That agent's journal then tells you how to repair the server.
                     """))
         }

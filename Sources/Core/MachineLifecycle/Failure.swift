@@ -11,7 +11,10 @@ extension VirtualMachine {
             // The server that builds the domain destroys it, and reports that.
             step.endTask(.cancelled, cause: "The \(kind.words) was cancelled. The partly started machine is being stopped.")
             step.machine.placement?.order = MachineOrder(.stop(.destroy, image: nil), task: nil)
-            step.explain("The \(kind.words) was cancelled. Server \(step.server.name) is stopping the partly started machine.")
+            step.explain(
+                """
+                The task to \(kind.words) the machine was cancelled. Server \(step.server.name) is stopping the partly started machine.
+                """)
         case .migrate: step.giveUpMigration(.cancelled, cause: "The task was cancelled.")
         default:
             guard placement?.order?.isWaiting == true else {

@@ -7,7 +7,8 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard let former = placement else { return step }
         _ = step.adopt()
-        step.giveUpMigration(.failed, cause: reason.sentence)
+        step.giveUpMigration(
+            .failed, cause: reason == .rebootedItself ? "A reboot of the guest interrupted the migration." : reason.sentence)
         let end = former.end ?? MachineEnd(reason: reason, isTooSoon: isTooSoon)
         step.machine.placement?.domain = .ended(end)
         if case .suspend? = former.order?.action { step.endTask(.failed, cause: end.reason.sentence) }
@@ -76,7 +77,7 @@ extension VirtualMachine {
             step.failAutomaticStart(placement, cause: cause)
         } else {
             let isRebootStop = reason == .rebootedItself && endManner == nil && placement.end?.isTooSoon != true
-            let staysOff = "But the virtual machine stays off because of `on_reboot` in its vm.cfg."
+            let staysOff = "But `on_reboot` in the vm.cfg tells the pool to leave the machine off."
             let text = isRebootStop ? PoolLimits.bounded("\(cause) \(staysOff)") : cause
             step.endPlacement(.off(placement.offReason(after: reason)), task: placement.stopState, cause: text)
         }

@@ -49,7 +49,7 @@ package struct MachineStep: Sendable {
         guard shown != former else { return }
         note(
             .machineStatus,
-            "Virtual machine \(machine.name) could not be \(action.participle). \(cause) The machine \(machine.status.predicate).")
+            "Virtual machine \(machine.name) \(machine.status.predicate) and could not be \(action.participle). \(cause)")
     }
 
     mutating func note(_ kind: PoolEventKind, _ text: String) { events.append(Event(kind: kind, text: text)) }
@@ -77,7 +77,7 @@ package struct MachineStep: Sendable {
         machine.placement?.order = MachineOrder(action, task: task, isWaiting: !server.isHeard)
         let delay =
             server.mustJoinAgain
-            ? "The virtual machine was not \(done), because the pool cannot control server \(server.name)."
+            ? "The virtual machine on server \(server.name) was not \(done)."
             : "Server \(server.name) is unreachable. The virtual machine will be \(done) as soon as the server is back."
         let cause = server.isHeard ? "Server \(server.name) is \(doing)." : "\(delay) \(server.cureOfSilence)"
         tasks.append(.begin(task, kind, cause: cause, isWaiting: !server.isHeard))
@@ -178,7 +178,7 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                The pool cannot control \(name), because `ovm pool recover` has shut that server out. Switch \(name) off, \
+                The pool cannot control \(name), because `ovm pool recover` has excluded \(name) from the pool. Switch \(name) off, \
                 so that none of its virtual machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and `ovm \
                 server remove \(name)`. Afterwards, \(name) can join again with an empty data directory.
                 """

@@ -21,7 +21,8 @@ extension VirtualMachine {
                 .machineStateForbids,
                 """
                 Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
-                `ovm vm show \(name)` lists the servers that must still clean up. Check that their agents run, then try again.
+                `ovm vm show \(name)` lists the servers that still hold leftovers of those migrations. Check that their agents run, then \
+                try again.
                 """)
         }
     }

@@ -102,7 +102,7 @@ extension VirtualMachine {
         if let failure = attempts[.unsuspend]?.failure {
             return (
                 .vanished,
-                "The guest did not wake up again after a failed suspend or migration. \(failure)"
+                "A suspend or a migration did not finish, and left the guest frozen. \(failure)"
             )
         }
         if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }

@@ -111,7 +111,7 @@ extension MachineStep {
                 "Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable."
             )
         }
-        explain("Server \(server.name) is deleting the memory that a suspend has saved, because a stop was requested.")
+        explain("A stop was requested, so the machine will not resume. Server \(server.name) is deleting the file with its saved memory.")
     }
 
     /// Ends the stop of a suspended machine.

@@ -204,7 +204,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .diskServerUnknown(let path):
             "cannot safely use \(path), because the pool does not know whether this path is the same disk on every server"
         case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"
-        case .volumeIncomplete(let volume, let defect): "cannot use the disk \"\(volume)\", because that disk \(defect.words)"
+        case .volumeIncomplete(let volume, let defect): "cannot use the disk or ISO file \"\(volume)\", which \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
         case .storageNotSeen(let path): "cannot use \(path), because that path is outside its mounted storage folders"

@@ -53,7 +53,7 @@ extension PlacementPlanner {
 }
 
 extension VolumeDefect {
-    /// The state of the volume, as a text that follows "that disk".
+    /// The state of the volume, as a text that follows "which".
     var words: String {
         switch self {
         case .unfinished: "is still being created"

@@ -14,8 +14,8 @@ extension PoolState {
             throw Refused(
                 .accountTokenTaken,
                 """
-                The new token is identical to an existing one. Repeat the command. If you call the API directly, generate a new random \
-                token and send that.
+                The randomly generated token is already in use. Repeat the command to generate another one. If you call the API directly, \
+                generate the token again.
                 """)
         }
     }

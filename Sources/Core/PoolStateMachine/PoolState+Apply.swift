@@ -127,7 +127,10 @@ extension PoolState {
             return .refused(
                 PoolRefusal(
                     .staleSession,
-                    "The agent that received this command was stopped or restarted. Check whether the change was made. If not, try again."
+                    """
+                    The agent that received this command was stopped or restarted. Check whether your request was carried out. If not, try \
+                    again.
+                    """
                 ))
         }
         var history = requests[request.member] ?? RequestHistory()
@@ -135,14 +138,14 @@ extension PoolState {
             return .refused(
                 PoolRefusal(
                     .alreadyAnswered,
-                    "The pool no longer knows the result of this request. Check whether the change was made. If not, try again."))
+                    "The pool no longer knows the result of this request. Check whether your request was carried out. If not, try again."))
         }
         // Limits the step, so that one entry cannot use up the numbers of a member.
         guard request.sequence - history.firstOutstanding < PoolLimits.requestStep else {
             return .refused(
                 PoolRefusal(
                     .tooManyRequests,
-                    "The change was not made, because of an internal error. Restart the agent on the server that you sent the change to."))
+                    "The change was not made, because of an internal error. Restart the agent that received your command."))
         }
         if let outcome = history.outcomes[request.sequence] { return outcome }
         // Removes the history from the dictionary first. Otherwise `forget` would change a copy.

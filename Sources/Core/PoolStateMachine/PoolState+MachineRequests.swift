@@ -135,8 +135,8 @@ extension PoolState {
             return "Server \(verdict.name) \(refusal.message). "
         }
         let rest = decision.verdicts.dropFirst(limit)
-        let subject = rest.first.map { rest.count == 1 ? "Server \($0.name) is" : "Server \($0.name) and the remaining servers are" }
-        return sentences.joined() + (subject.map { "\($0) also unsuitable. " } ?? "")
+        let subject = rest.first.map { rest.count == 1 ? "Server \($0.name)" : "Server \($0.name) and the remaining servers" }
+        return sentences.joined() + (subject.map { "\($0) cannot take the machine either. " } ?? "")
     }
 
     /// Describes a decision, for a text that is stored with the machine.

@@ -118,7 +118,7 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 """
-                The folder \(folder) contains system files, so it cannot be allowed for the disks of users. \
+                The folder \(folder) contains system files, so you cannot allow users to keep disks there. \
                 Choose a folder that contains only disks.
                 """
             )
@@ -187,7 +187,7 @@ extension PoolState {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
             texts.append(
                 """
-                The pool now waits \(now) s before it gives the vote of an unreachable server to another server (before: \(before) s).
+                The setting --voter-replacement was changed from \(before) s to \(now) s.
                 """)
         }
         for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
@@ -198,7 +198,7 @@ extension PoolState {
         }
         for path in settings.releasedPaths where !former.releasedPaths.contains(path) {
             texts.append(
-                "Accounts with the role `user` or `manager` are now allowed to use the files in \(PoolLimits.bounded(path)) as disks.")
+                "Accounts with the role `user` or `manager` are now allowed to attach disk files from \(PoolLimits.bounded(path)).")
         }
         for path in former.releasedPaths where !settings.releasedPaths.contains(path) {
             if settings.releasedPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
@@ -210,7 +210,7 @@ extension PoolState {
                 continue
             }
             texts.append(
-                "Accounts with the role `user` or `manager` are no longer allowed to use the files in \(PoolLimits.bounded(path)) as disks."
+                "Accounts with the role `user` or `manager` are no longer allowed to attach disk files from \(PoolLimits.bounded(path))."
             )
         }
         for text in texts { note(entry, .pool, pool?.name ?? "", .settingChanged, text) }

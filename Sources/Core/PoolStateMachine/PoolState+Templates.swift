@@ -87,7 +87,7 @@ extension PoolState {
                 isApproved
                 ? "Template \"\(name)\" is now approved, so every account may use it."
                 : """
-                Template "\(name)" is no longer approved for all accounts. Now only the template's owner, members of the template's group, \
+                Template "\(name)" is no longer approved for shared use. Now only the template's owner, members of the template's group, \
                 and accounts with the role `manager` can use it.
                 """
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)

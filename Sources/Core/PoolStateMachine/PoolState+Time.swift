@@ -26,7 +26,7 @@ extension PoolState {
         note(
             entry, .pool, pool?.name ?? "", .timeCorrected,
             """
-            The pool's time was \(Self.words(forLifetime: ahead * 1_000)) ahead of the real time and has been corrected. \
+            The pool's internal clock was \(Self.words(forLifetime: ahead * 1_000)) ahead, and has been corrected. \
             The expiry dates of recently created tokens and accounts were corrected too.
             """)
     }

@@ -172,7 +172,7 @@ extension PoolState {
             isApproved
             ? "\(volume.subject) is now approved, so every account may use it."
             : """
-            \(volume.subject) is no longer approved for all accounts. Now only the file's owner, members of the file's group, and accounts \
+            \(volume.subject) is no longer approved for shared use. Now only the file's owner, members of the file's group, and accounts \
             with the role `manager` can use it.
             """
         note(entry, volume, .volumeChanged, news)

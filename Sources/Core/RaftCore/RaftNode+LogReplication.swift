@@ -101,7 +101,7 @@ extension RaftNode {
     mutating func receiveHeartbeatAnswer(round: UInt64, lastIndex: LogIndex, from sender: ServerID) {
         guard let position = hearPeer(sender) else { return }
         guard round <= leading.round else {
-            return effects.append(.peerNotice(sender, "answered a heartbeat that was never sent. The answer was ignored."))
+            return effects.append(.peerNotice(sender, "sent a reply that matches none of this server's heartbeats. The reply was ignored."))
         }
         if leading.peers[position].hasLostEntries(lastIndex: lastIndex, round: round) { return reportLostEntries(to: position) }
         if round > leading.peers[position].confirmedRound {

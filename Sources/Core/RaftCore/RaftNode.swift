@@ -239,20 +239,23 @@ extension RaftNode {
         case .preVoteRequest(let lastIndex, let lastTerm), .voteRequest(let lastIndex, let lastTerm, _):
             return isWithinBounds(lastIndex) && lastTerm < message.term ? nil : "the sender's log position is out of range"
         case .append(let previousIndex, let previousTerm, let entries, let commit):
-            guard isWithinBounds(previousIndex), isWithinBounds(commit) else { return "the log index is out of range" }
+            guard isWithinBounds(previousIndex), isWithinBounds(commit) else {
+                return "the message refers to a log entry that cannot exist"
+            }
             return faultInEntries(entries, after: previousIndex, previousTerm, leaderTerm: message.term)
-        case .appendAccepted(let matchIndex): return isWithinBounds(matchIndex) ? nil : "the log index is out of range"
+        case .appendAccepted(let matchIndex):
+            return isWithinBounds(matchIndex) ? nil : "the message refers to a log entry that cannot exist"
         case .appendRefused(let previousIndex, let hintIndex, _):
-            return isWithinBounds(previousIndex) && isWithinBounds(hintIndex) ? nil : "the log index is out of range"
-        case .heartbeat(let commit, _): return isWithinBounds(commit) ? nil : "the commit index is out of range"
+            return isWithinBounds(previousIndex) && isWithinBounds(hintIndex) ? nil : "the message refers to a log entry that cannot exist"
+        case .heartbeat(let commit, _): return isWithinBounds(commit) ? nil : "the message confirms a log entry that cannot exist"
         case .snapshotPart(let index, let snapshotTerm, let configuration, let offset, let totalSize, let data):
             guard index > .zero, isWithinReach(index), snapshotTerm <= message.term else {
-                return "it contains pool data with an invalid log position"
+                return "the pool data in the message refers to a log entry that cannot exist"
             }
             guard !configuration.voters.isEmpty else { return "it contains pool data that lists no voting server" }
             return faultInPart(offset: offset, totalSize: totalSize, count: data.count)
-        case .entriesLost(let matchIndex): return isWithinBounds(matchIndex) ? nil : "the log index is out of range"
-        case .readIndexAnswer(_, let index): return isWithinBounds(index) ? nil : "the log index is out of range"
+        case .entriesLost(let matchIndex): return isWithinBounds(matchIndex) ? nil : "the message refers to a log entry that cannot exist"
+        case .readIndexAnswer(_, let index): return isWithinBounds(index) ? nil : "the message refers to a log entry that cannot exist"
         case .preVoteAnswer, .voteAnswer, .heartbeatAnswer, .snapshotAnswer, .timeoutNow, .readIndexRequest, .readIndexRefused:
             return nil
         }
@@ -292,7 +295,7 @@ extension RaftNode {
             last = entry.term
         }
         guard isWithinBounds(index) else { return "the log entries are out of range" }
-        return last <= leaderTerm ? nil : "the Raft term of log entry \(index) is higher than the sender's current term"
+        return last <= leaderTerm ? nil : "log entry \(index) claims to come from a master that has not been elected yet"
     }
 
     private func faultInPart(offset: Int, totalSize: Int, count: Int) -> String? {

@@ -99,7 +99,7 @@ package enum StorageError: Error, Hashable, Sendable {
             """
         case .damaged(let path, let row):
             """
-            The pool database \(path) is damaged (at `\(row)`). \
+            The pool database \(path) is damaged (technical detail: \(row)). \
             Remove this server from the pool, then join it again with an empty data directory.
             """
         case .recordTooNew(let path, let row, let cause):

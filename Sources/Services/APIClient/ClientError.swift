@@ -23,7 +23,9 @@ package enum ClientError: Error, Hashable, Sendable {
 
     private static let noMaster = "No Server Pool Master can be reached."
     package static let cureOfNoMaster =
-        "If agents are down, start them: `systemctl start ovm-agent`. More than half of the servers that elect the master must be running."
+        """
+        If agents are down, start them: `systemctl start ovm-agent`. The pool needs more than half of its voting servers to elect a master.
+        """
     package static let cureOfOtherVersion = "Check that this computer and the server run the same version of ovm."
     static let cureOfUnresolvedHost = "Check DNS and /etc/hosts on this computer."
     static let cureOfBug = "Report this as a bug in ovm."
@@ -51,7 +53,7 @@ package enum ClientError: Error, Hashable, Sendable {
         case .badAnswer(let cause, let cure):
             cure.map { "\(cause) \($0)" } ?? cause
         case .cancelled:
-            "The request was cancelled before its answer arrived. Check whether the change was made. If not, repeat the command."
+            "The request was cancelled before its answer arrived. Check whether your request was carried out. If not, repeat the command."
         case .taskFailed(let cause), .badRequest(let cause):
             cause
         }

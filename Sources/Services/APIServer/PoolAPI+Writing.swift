@@ -60,7 +60,7 @@ extension PoolAPI {
             .outcomeUnknown,
             cause: "The result of the request is unknown. \(SentenceText.of(cause))",
             cure: """
-                Check whether the change was made. If you call the API directly, it is safe to repeat the request with the same \
+                Check whether your request was carried out. If you call the API directly, it is safe to repeat the request with the same \
                 \(APIHeader.idempotencyKey).
                 """)
     }
@@ -122,7 +122,7 @@ extension PoolAPI {
     /// The refusal for a successful write whose object no longer exists.
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
-            .gone, cause: "Your change succeeded (log index \(index)), but the object was deleted afterwards.",
+            .gone, cause: "Your change succeeded (log index \(index)), but somebody has since deleted the item that you changed.",
             cure: "To see who deleted it, send GET /v1/events?since=\(index).")
     }
 

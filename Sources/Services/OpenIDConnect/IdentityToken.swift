@@ -93,7 +93,7 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         switch self {
         case .malformed: "The ID token of the identity provider cannot be read."
         case .algorithmRefused: "The identity provider did not sign its ID token with RS256 or ES256."
-        case .unknownKey: "The ID token is signed with a key that the identity provider has not published."
+        case .unknownKey: "The login is signed with a key that the identity provider has not published."
         case .wrongSignature: "The ID token from the identity provider has a wrong signature."
         case .otherIssuer: "The ID token's issuer does not match `issuer` in the server's sso.json."
         case .otherAudience: "The ID token is meant for another application (it does not match `clientID` in the server's sso.json)."

@@ -35,7 +35,7 @@ final class PeerConsoleFraming: ChannelDuplexHandler {
             return context.fireUserInboundEventTriggered(event)
         }
         guard question.isExpected(handshake.peer) else {
-            return fail("The console was connected to a server that does not host the virtual machine", context)
+            return fail("The request for the console reached a server that does not host the virtual machine", context)
         }
         send(.consoleCall(question.call), context)
     }

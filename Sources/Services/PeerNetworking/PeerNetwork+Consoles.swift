@@ -12,7 +12,7 @@ import WireFormat
 extension PeerNetwork: ConsoleGateway {
     package func open(_ request: ConsoleRequest, on server: ServerID) async throws(ConsoleFailure) -> any ConsoleStream {
         guard !isClosing, let peer = peers[server] else {
-            throw .lost(cause: "This agent cannot reach the virtual machine's server at the moment.")
+            throw .lost(cause: "The server that received your command cannot reach the virtual machine's server at the moment.")
         }
         guard let (host, port) = Self.hostAndPort(peer.address) else {
             throw .faulty(

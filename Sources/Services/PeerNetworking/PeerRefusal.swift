@@ -28,13 +28,13 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .anotherServer(let name): "the wrong server (\(name)) answered"
         case .anotherPool: "the other side belongs to another pool"
         case .anotherGeneration(true, _):
-            "`ovm pool recover` has shut this server out of the pool"
+            "`ovm pool recover` has excluded the local server from the pool"
         case .anotherGeneration(false, let name):
             """
-            `ovm pool recover` has shut the other server (\(name)) out of the pool. The log on \(name) \
+            `ovm pool recover` has excluded the remote server \(name) from the pool. The log on \(name) \
             explains how that server can join again: `journalctl -u ovm-agent`
             """
-        case .replaced: "a newer connection took its place"
+        case .replaced: "a newer connection between the same two servers has replaced it"
         case .frameTooLong(let length, let limit):
             "the other side tried to send a message of \(length) bytes, but the limit is \(limit)"
         case .unreadableFrame(let reason): "the other side sent an unreadable message. \(reason)"

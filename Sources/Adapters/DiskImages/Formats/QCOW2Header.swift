@@ -31,7 +31,10 @@ enum QCOW2Header {
         guard fields.number(at: 32, as: UInt32.self) == 0 else {
             throw image.refusal(
                 "is encrypted",
-                "Decrypt it on your computer with `qemu-img convert`, then upload the result. See \"secret\" in qemu-img(1).")
+                """
+                Decrypt it on your computer with `qemu-img convert`, then upload the result. `man qemu-img` explains how to pass the \
+                password.
+                """)
         }
         let bits: UInt32 = fields.number(at: 20)
         guard clusterBits.contains(bits) else {

@@ -43,7 +43,7 @@ enum PackageReader {
         let bytes = try descriptor.bytes(at: 0, count: Int(descriptor.length))
         let envelope: XMLElement
         do throws(XMLReader.Mistake) { envelope = try XMLReader.read(bytes) } catch {
-            throw descriptor.refusal("\(error.reason) (line \(error.line))", advice)
+            throw descriptor.refusal("(the description in the OVA file) \(error.reason) (line \(error.line))", advice)
         }
         do throws(MachineDescriptor.Mistake) { return try MachineDescriptor(envelope) } catch {
             throw descriptor.refusal(error.cause, error.advice)

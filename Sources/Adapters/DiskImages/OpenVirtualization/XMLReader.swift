@@ -47,7 +47,7 @@ struct XMLReader {
                 let name = try readName()
                 skipBlanks()
                 guard skip(">"), let element = open.popLast(), element.name == name else {
-                    throw mistake("has a closing tag without a matching opening tag")
+                    throw mistake("has a closing XML tag without a matching opening tag")
                 }
                 guard !open.isEmpty else { return element }
                 open[open.count - 1].add(element)
@@ -64,7 +64,7 @@ struct XMLReader {
                 }
             }
         }
-        throw mistake("ends before all elements are closed")
+        throw mistake("has incomplete XML")
     }
 
     private mutating func readText(into open: inout [XMLElement]) throws(Mistake) {
@@ -80,20 +80,20 @@ struct XMLReader {
 
     private mutating func readStart() throws(Mistake) -> (XMLElement, isEmpty: Bool) {
         elements += 1
-        guard elements <= Self.mostElements else { throw mistake("has more than \(Self.mostElements) elements") }
+        guard elements <= Self.mostElements else { throw mistake("has more than \(Self.mostElements) XML elements") }
         let name = try readName()
         var attributes: [String: String] = [:]
         while true {
             skipBlanks()
             if skip("/>") { return (XMLElement(name: name, attributes: attributes), true) }
             if skip(">") { return (XMLElement(name: name, attributes: attributes), false) }
-            guard attributes.count < Self.mostAttributes else { throw mistake("has an element with too many attributes") }
+            guard attributes.count < Self.mostAttributes else { throw mistake("has an XML element with too many attributes") }
             let key = try readName()
             skipBlanks()
-            guard skip("=") else { throw mistake("has an attribute without a value") }
+            guard skip("=") else { throw mistake("has an XML attribute without a value") }
             skipBlanks()
             let quote = skip("\"") ? "\"" : "'"
-            guard quote == "\"" || skip("'") else { throw mistake("has an attribute without quotation marks") }
+            guard quote == "\"" || skip("'") else { throw mistake("has an XML attribute without quotation marks") }
             attributes[key] = try decoded(try text(before: quote))
         }
     }
@@ -102,7 +102,7 @@ struct XMLReader {
     private mutating func readName() throws(Mistake) -> String {
         let start = index
         while index < bytes.count, !" \t\r\n/>=<\"'!?&".utf8.contains(bytes[index]) { index += 1 }
-        guard index > start, index - start <= 256 else { throw mistake("has a tag or an attribute with an invalid name") }
+        guard index > start, index - start <= 256 else { throw mistake("has an XML element or attribute with an invalid name") }
         let name = bytes[start..<index]
         let local = name.lastIndex(of: UInt8(ascii: ":")).map { name[($0 + 1)...] } ?? name
         return String(decoding: local, as: UTF8.self)

@@ -15,8 +15,8 @@ extension FolderEngine {
             guard status.isFile else {
                 throw .other(
                     """
-                    The path \(location.path) is not a regular file. The agent deletes only regular files, so log in to a server that sees \
-                    this path, and delete it by hand.
+                    The path \(location.path) is not a regular file. The agent deletes only regular files. Log in to a server that has \
+                    this path, and remove the path by hand.
                     """
                 )
             }

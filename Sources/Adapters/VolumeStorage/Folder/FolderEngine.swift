@@ -32,9 +32,9 @@ struct FolderEngine: FileEngine {
             throw .other(
                 """
                 The file \(root.path)/\(RepositoryMarker.name) is damaged. Check with `ovm storage ls` whether the pool already has a \
-                repository in \(root.path). If no repository is listed there, delete the damaged file and try again. Otherwise, look up \
-                that repository's UUID with `ovm storage show NAME`. Then write that UUID into the damaged file, in the form {"identity": \
-                "UUID"}.
+                repository in \(root.path). If that folder has no repository, delete the damaged file and try again. If it has a \
+                repository, look up the repository's UUID with `ovm storage show NAME`. Then write that UUID into the damaged file, in the \
+                form {"identity": "UUID"}.
                 """)
         }
         return identity

@@ -57,7 +57,7 @@ struct ThinPoolEngine: StorageEngine {
             throw .other(
                 """
                 \(SystemText.thisServer) cannot find the repository (thin pool \(place.location)). \
-                Run `lvs` on that host to check the thin pool.
+                Run `lvs` on that server to check the thin pool.
                 """)
         }
         return pool

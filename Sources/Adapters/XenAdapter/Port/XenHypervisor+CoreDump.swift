@@ -45,7 +45,7 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         defer { library.libxl.libxl_dominfo_dispose(&info) }
         guard info.shutdown, !info.dying else {
-            let tooEarly = "Only a halted guest can be dumped, but this guest is still active."
+            let tooEarly = "The guest is still running, and ovm does not dump a running guest."
             throw XenFailure(what, reason: info.dying ? "The memory dump was interrupted, because the domain was destroyed." : tooEarly)
         }
         return info.current_memkb * 1_024

@@ -25,10 +25,10 @@ extension XenHypervisor {
     /// Calls `body` for every domain, including Domain-0.
     func forEachDomain(_ context: XenContext, _ body: (libxl_dominfo) -> Void) throws(XenFailure) {
         var count: Int32 = 0
-        guard let list = library.libxl.libxl_list_domain(context.handle, &count) else { throw context.failure(-3, "list the domains") }
+        guard let list = library.libxl.libxl_list_domain(context.handle, &count) else { throw context.failure(-3, "list the guests") }
         defer { library.libxl.libxl_dominfo_list_free(list, count) }
         guard (0...Self.mostDomains).contains(Int(count)) else {
-            throw XenFailure("list the domains", reason: "libxl reported an impossible number of domains (\(count)).")
+            throw XenFailure("list the guests", reason: "libxl reported an impossible number of domains (\(count)).")
         }
         for index in 0..<Int(count) { body(list[index]) }
     }

@@ -68,7 +68,7 @@ package final class XenHypervisor: HypervisorPort {
     }
 
     package func listDomains() async throws(HypervisorError) -> [DomainReport] {
-        try await look("list the domains") { context throws(XenFailure) in try self.list(context) }
+        try await look("list the guests") { context throws(XenFailure) in try self.list(context) }
     }
 
     package func facts() async throws(HypervisorError) -> ServerFacts {
@@ -224,7 +224,7 @@ extension DomainOperation {
     /// The operation as the words after "could not".
     var words: String {
         switch self {
-        case .createPaused(let specification): "build the domain of \(specification.name)"
+        case .createPaused(let specification): "create the virtual machine \(specification.name)"
         case .unpause: "run the virtual machine"
         case .pause: "pause the virtual machine"
         case .shutdown: "shut down the virtual machine"
@@ -238,7 +238,7 @@ extension DomainOperation {
         case .unsuspend: "resume the virtual machine"
         case .removeImage(let image): "delete the memory image \(image.name)"
         case .sendDomain: "send the virtual machine to the target server"
-        case .receiveDomain(let specification, _): "receive the domain of \(specification.name) from the source server"
+        case .receiveDomain(let specification, _): "receive the virtual machine \(specification.name) from the source server"
         }
     }
 }

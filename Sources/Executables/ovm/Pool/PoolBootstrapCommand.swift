@@ -31,11 +31,12 @@ struct ServerOptions: ParsableArguments {
         name: .customLong("storage-root"),
         help: ArgumentHelp(
             """
-            Allow a vm.cfg to use disk files or devices in this folder. Repeatable. Your folders replace the defaults (/OVS, /dev and /srv).
+            A storage root: a folder with disk files or devices that a vm.cfg may use. Repeatable. Your folders replace the defaults \
+            (/OVS, /dev and /srv).
             """,
             discussion:
                 """
-                Such a folder is called a storage root. For example, `--storage-root /OVS --storage-root /data` allows disks in /OVS and \
+                For example, `--storage-root /OVS --storage-root /data` allows disks in /OVS and \
                 /data only.
                 """,
             valueName: "folder"),

@@ -12,8 +12,8 @@ struct PoolRecoverCommand: AsyncParsableCommand {
         commandName: "recover",
         abstract: "Rebuild the pool from this server if too many servers are permanently lost.",
         discussion: """
-            The voting servers elect the master. Use this command only if at least half of them are permanently lost, such as 2 of 3, or 2 \
-            of 4. Any changes that were stored only on the lost servers are gone.
+            Some servers of the pool have a vote, and these elect the master. Use this command only if at least half of the voting servers \
+            are permanently lost, such as 2 of 3, or 2 of 4. Any changes that were stored only on the lost servers are gone.
 
             1. Stop the agent on each surviving server: `systemctl disable --now ovm-agent`.
 

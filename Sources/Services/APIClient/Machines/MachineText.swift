@@ -147,7 +147,7 @@ package enum MachineText {
         guard machine.server == nil else { return nil }
         let command = machine.status == "Suspended" ? "resume" : "start"
         return """
-            \(machine.name) is not running, so it has no display yet. Leave this command running. Run `ovm vm \(command) \(machine.name)` \
+            \(machine.name) is not running, so it has no display yet. Keep this terminal open. Run `ovm vm \(command) \(machine.name)` \
             in another terminal, then connect the viewer.
             """
     }

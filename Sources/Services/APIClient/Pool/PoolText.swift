@@ -45,8 +45,8 @@ package enum PoolText {
         if let repository = repositories.first(where: { overlaps($0.location) }) {
             return TextTable.printable(
                 """
-                In \(path), virtual machines can use only the disks of repository "\(repository.name)". They cannot use other files. To \
-                make a disk from a file, run `ovm disk import FILE`.
+                \(path) is now allowed, but virtual machines cannot use loose files there. They can use only the disks of a repository, \
+                such as "\(repository.name)". To make a disk from a file, run `ovm disk import FILE`.
                 """)
         }
         return """

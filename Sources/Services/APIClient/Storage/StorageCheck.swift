@@ -77,6 +77,6 @@ extension RepositoryText {
     private static func sentence(strangers: Int, repositories: Int) -> String {
         guard strangers > 0 else { return "No unknown files were found.\n" }
         let count = strangers == 1 ? "1 file is" : "\(strangers) files are"
-        return "\(count) unknown to the pool. The pool never deletes unknown files. If nobody needs them, delete them by hand.\n"
+        return "\(count) unknown to the pool. The pool never deletes unknown files. If nobody needs such a file, delete it by hand.\n"
     }
 }

@@ -33,7 +33,7 @@ package struct TaskLine: Hashable, Sendable {
     private mutating func newCause(of task: TaskDocument, after elapsed: Duration) -> String? {
         guard elapsed >= Self.patience, let cause = Self.causeOfDelay(task), cause != explained else { return nil }
         explained = cause
-        return TextTable.printable("\(task.kind) \(task.target): \(cause)") + "\n"
+        return TextTable.printable("Task \(task.id) (\(task.kind) \(task.target)): \(cause)") + "\n"
     }
 
     /// The phases in which the task makes no progress.

@@ -137,10 +137,10 @@ extension PoolAPI {
 
     static let wrongPassword = APIRefusal(
         .unauthenticated, cause: "The name or the password is wrong.",
-        cure: "Try again, or ask an administrator for a new password: `ovm account password NAME`.")
+        cure: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
     static let wrongOldPassword = APIRefusal(
         .forbidden, cause: "The password that you entered is not your current password.",
-        cure: "Try again, or ask an administrator for a new password: `ovm account password NAME`.")
+        cure: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
     static let noSession = APIRefusal(
         .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
         cure: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")

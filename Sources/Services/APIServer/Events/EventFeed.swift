@@ -82,7 +82,7 @@ struct EventFeed: Sendable {
         var text =
             list.tagsMissingThrough.map {
                 """
-                : this stream is incomplete. The pool has deleted old events about tag changes (index \($0) and lower).\n\n
+                : this stream is incomplete. The pool has deleted old events about tag changes, up to log entry \($0).\n\n
                 """
             } ?? ""
         for (position, event) in list.events.enumerated() {

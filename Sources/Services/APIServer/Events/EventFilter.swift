@@ -99,7 +99,7 @@ struct EventFilter: Sendable {
             .badRequest,
             cause: """
                 The value \(APIRefusal.shown(text)) is not valid for \
-                \(name == "principal" ? "`--by` (`principal` in the API)" : "`\(name)`").
+                \(name == "principal" ? "`--by` (the API parameter `principal`)" : "`\(name)`").
                 """,
             cure: meansVolume
                 ? "For a disk or an ISO file, use volume/NAME, such as volume/data."

@@ -105,7 +105,7 @@ extension PoolAPI {
         case .unreadable(let message):
             return APIRefusal(
                 .internalError, cause: "The pool's history is not available on this server. \(message)",
-                cure: "You can send the request to another server.")
+                cure: "Another server of the pool may still have the history.")
         }
     }
 }

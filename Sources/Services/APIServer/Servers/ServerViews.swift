@@ -45,7 +45,7 @@ extension PoolView {
         case .blocked: server.obstacle
         case .dead where server.mustJoinAgain:
             """
-            Server \(server.name) cannot connect, because `ovm pool recover` has shut it out of the pool. Run `ovm server \
+            Server \(server.name) cannot connect, because `ovm pool recover` has excluded it from the pool. Run `ovm server \
             remove \(server.name)`. Then the server can join again with an empty data directory.
             """
         case .dead:

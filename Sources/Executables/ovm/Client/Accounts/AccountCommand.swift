@@ -168,7 +168,8 @@ struct AccountCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "revoke", abstract: "Delete an account.",
             discussion: """
-                The account's password and tokens stop working immediately. Its open event streams and consoles are closed.
+                The account's password and tokens stop working immediately. The account is disconnected from consoles and from `ovm event \
+                watch`.
 
                 The account's virtual machines are not stopped or deleted. They stay in their groups, but no longer have an owner.
 

@@ -55,7 +55,7 @@ struct EventCommand: AsyncParsableCommand {
                 if let index = list.tagsMissingThrough {
                     Console.note(
                         """
-                        This list is incomplete. The pool has deleted old events about tag changes (index \(index) and lower).\n
+                        This list is incomplete. The pool has deleted old events about tag changes, up to log entry \(index).\n
                         """
                     )
                 }
@@ -109,7 +109,10 @@ struct EventFilterOptions: ParsableArguments {
     var object: String?
     @Option(
         help: ArgumentHelp(
-            "Only events caused by this account (anna) or server (server/alpha). For the pool's automatic actions, write `--by master/`.",
+            """
+            Only events caused by this account (anna) or server (server/alpha). For the pool's automatic actions, write `--by master/`, \
+            with the slash.
+            """,
             valueName: "who"))
     var by: String?
     @Option(help: ArgumentHelp("Only events of these kinds (see the column EVENT), such as vm-placed,vm-stopping.", valueName: "kinds"))

@@ -10,8 +10,8 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             While a virtual machine runs, you can change --memory and --vcpus, up to the maxmem and maxvcpus of its vm.cfg. To take away \
             more than half of the current memory, add --force. This is risky, because the guest may run out of memory.
 
-            A virtual machine with preferred servers starts only on those servers. Set them with --preferred. To allow all servers again, \
-            use --preferred "".
+            Use --preferred to restrict a virtual machine to certain servers. The machine never starts on other servers. To allow all \
+            servers again, use --preferred "".
 
             Changing --preferred does not move local disks. To move a virtual machine with local disks to another server, see "Move a \
             machine with local disks" in MANUAL.md.

@@ -116,9 +116,9 @@ struct MachinePartsArguments: ParsableArguments {
             "The size of a new disk, such as 40G, or the name of an existing disk. Repeatable.",
             discussion:
                 """
-                With --template, the new machine gets a copy of each template disk. The first --disk sets the size of the first copy, the \
-                second --disk sets the size of the second, and so on. If you give more sizes than the template has disks, each extra size \
-                adds an empty disk. Put all sizes (--disk 40G) before the names of existing disks (--disk data).
+                With --template, the new machine gets a copy of each template disk. The first --disk sets the size of the machine's first \
+                disk, the second --disk the size of its second disk, and so on. If you give more sizes than the template has disks, each \
+                extra size adds an empty disk. Put all sizes (--disk 40G) before the names of existing disks (--disk data).
                 """,
             valueName: "size"),
         completion: .diskNames)

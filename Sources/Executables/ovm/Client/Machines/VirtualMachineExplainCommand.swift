@@ -48,7 +48,7 @@ struct VirtualMachineExplainCommand: AsyncParsableCommand {
         guard file != nil || preferred == nil && tag.isEmpty else {
             throw ValidationError(
                 """
-                In this command, --preferred and --tag work only together with -f FILE. For a virtual machine that is \
+                In this command, you can use --preferred or --tag only with -f FILE. For a virtual machine that is \
                 already in the pool, omit --preferred and --tag.
                 """
             )

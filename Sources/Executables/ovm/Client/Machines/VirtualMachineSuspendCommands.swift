@@ -5,7 +5,7 @@ import ArgumentParser
 /// `ovm vm suspend`
 struct VirtualMachineSuspendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "suspend", abstract: "Save the memory of virtual machines to disk, and stop them.",
+        commandName: "suspend", abstract: "Suspend virtual machines. Their memory is saved to disk.",
         discussion: """
             The memory is saved to shared storage if there is enough space. Otherwise it is saved to the server's local disk, and the \
             command prints a warning. A virtual machine that was saved to a local disk can resume only on the same server.

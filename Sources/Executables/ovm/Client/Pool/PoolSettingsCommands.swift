@@ -38,9 +38,9 @@ struct PoolSetCommand: AsyncParsableCommand {
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
-            By default, only administrators can attach files from outside the pool's repositories as disks. Use --allow-disk-path to open \
-            a folder to accounts with the role `user` or `manager`. These accounts can then read and overwrite every file in the folder, \
-            so store nothing private there.
+            By default, only administrators can attach files from outside the pool's repositories as disks. Use --allow-disk-path to let \
+            accounts with the role `user` or `manager` attach files from a folder. These accounts can then read and overwrite every file \
+            in the folder, so store nothing private there.
 
             Use --disallow-disk-path to withdraw this permission. Disks that are already attached stay attached.
 

@@ -53,8 +53,8 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Show the reserved resources of each virtual machine, live.",
         discussion: """
-            MEM% is the virtual machine's share of its server's memory. VCPU% is its share of the server's virtual CPUs. "-" \
-            means that the virtual machine is not on any server.
+            MEM% is the virtual machine's share of its server's memory. VCPU% is its share of the virtual CPUs that the server has room \
+            for. "-" means that the virtual machine is not on any server.
 
             A server has room for several virtual CPUs per physical CPU. `ovm pool settings` shows this overcommit ratio.
 

@@ -101,7 +101,7 @@ struct DiskCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List the disks with their virtual machines.",
+            commandName: "ls", abstract: "List the disks, and show which machines use them.",
             discussion: """
                   ovm disk ls
                   ovm disk ls --unused
