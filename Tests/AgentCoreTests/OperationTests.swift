@@ -294,7 +294,7 @@ struct OperationTests {
         _ = try scene.submit(.stopMachine(machine, force: false))
         settle(&scene)
 
-        #expect(crashed.status == .error && crashed.cause.contains("keeps the halted guest in memory, because `on_crash`"))
+        #expect(crashed.status == .error && crashed.cause.contains("has frozen the guest and keeps it in memory, because `on_crash`"))
         #expect(kept == [.ended(.crash)])
         #expect(try scene.machine(machine).status == .poweredOff && scene.domains.isEmpty)
     }

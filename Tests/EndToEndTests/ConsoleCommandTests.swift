@@ -251,8 +251,8 @@ struct ConsoleCommandTests {
 
         #expect(try session.status() == 1)
         let sentence = """
-            ovm: The connection to server \(server), which runs the virtual machine, was lost. Wait a moment, then open the console \
-            again. If that fails, check the server (`ovm server ls`) and the virtual machine (`ovm vm ls`).
+            ovm: The connection to server \(server), which runs the virtual machine, was lost. Wait a moment, then try again. If that \
+            fails, check the server (`ovm server ls`) and the virtual machine (`ovm vm ls`).
             """
         #expect(session.shown.contains(sentence) && session.shown.hasSuffix(".\n"), "\(session.shown)")
     }

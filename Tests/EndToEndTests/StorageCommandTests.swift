@@ -178,7 +178,7 @@ struct StorageCommandTests {
         let allowed = try ovm("pool set --allow-disk-path \(folder)")
         let disallowed = try output("pool set --disallow-disk-path \(folder)")
 
-        #expect(allowed.status == 0 && allowed.errors.contains("only the disks of a repository, such as \"main\""), "\(allowed)")
+        #expect(allowed.status == 0 && allowed.errors.contains("overlaps repository \"main\""), "\(allowed)")
         #expect(!disallowed.contains(folder), "\(disallowed)")
     }
 

@@ -258,7 +258,7 @@ struct FilterTests {
         #expect(
             reasons == [
                 "gamma": "lacks CPU features that the machine may need (pse)",
-                "delta": "has B CPUs, but the guest comes from server alpha, which has CPUs of another vendor",
+                "delta": "has B CPUs, but the guest has been running on another vendor's CPUs (server alpha)",
             ])
     }
 

@@ -74,7 +74,7 @@ final class SetupTests {
         #expect(
             refusal?.message == """
                 srv cannot be a storage root. Set --storage-root to a path that begins with a slash. \
-                Leave out `.`, `..`, double slashes and a trailing slash.
+                The path must not end with a slash, or contain // or a folder named `.` or `..`.
                 """)
     }
 

@@ -260,7 +260,7 @@ struct AutostartTests {
         #expect(change(AutostartChange(order: 0)) == .done(.none))
 
         #expect(machine.autostart.isOn && machine.autostart.order == 0 && machine.autostart.delay == .seconds(30))
-        #expect(event == "Virtual machine web was changed. Its automatic start is now on, with start order 0 and a start delay of 30 s.")
+        #expect(event == "Virtual machine web was changed. It now starts automatically (start order 0, start delay 30 s).")
         #expect(scene.state.machines[id] == machine)
     }
 

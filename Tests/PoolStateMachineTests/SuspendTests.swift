@@ -79,7 +79,7 @@ struct SuspendTests {
         _ = try pool.task(.resumeMachine(pool.id))
 
         #expect(decision.chosen == PoolScene.two)
-        let words = "cannot read the memory image, which is on the local disk of server beta"
+        let words = "cannot read the machine's saved memory, which is on the local disk of server beta"
         let refusals = decision.verdicts.compactMap { verdict -> String? in
             if case .refused(let refusal) = verdict.finding { refusal.message } else { nil }
         }

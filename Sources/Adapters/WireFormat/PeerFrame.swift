@@ -67,7 +67,7 @@ package enum PeerFrameCoding {
         switch frame {
         case .message(.newerEntries), .message(.newerCommittedEntry):
             throw WireError(
-                "This server cannot forward the message, because a newer version of ovm wrote part of it. Update ovm on this server.")
+                "This server cannot forward the message, because the message comes from a newer version of ovm. Update ovm on this server.")
         default: break
         }
         if let bytes = frame.tagWriteBytes { return bytes }

@@ -97,8 +97,8 @@ extension Agent {
                     .error,
                     """
                     Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
-                    servers. The pool keeps the data of the majority. In a tie, it keeps the master's data. If a server has \
-                    the wrong data, its agent stops. That agent's journal then tells you how to repair the server.
+                    servers. The pool keeps the data of the majority. In a tie, it keeps the master's data. The agent of a server with \
+                    other data stops. That agent's journal then tells you how to repair the server.
                     """))
         }
     }

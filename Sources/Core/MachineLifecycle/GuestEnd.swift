@@ -18,7 +18,7 @@ extension VirtualMachine {
         } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
             let cause = """
-                \(end.reason.sentence) Server \(step.server.name) keeps the halted guest in memory, because `\(key)` is \
+                \(end.reason.sentence) Server \(step.server.name) has frozen the guest and keeps it in memory, because `\(key)` is \
                 "preserve" in the vm.cfg. To free that memory, run `ovm vm stop \(name)`.
                 """
             step.endTask(.failed, cause: cause)

@@ -111,7 +111,10 @@ extension MachineStep {
                 "Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable."
             )
         }
-        explain("A stop was requested, so the machine will not resume. Server \(server.name) is deleting the file with its saved memory.")
+        explain(
+            """
+            A suspend had saved the machine's memory to a file. Server \(server.name) is deleting that file, because a stop was requested.
+            """)
     }
 
     /// Ends the stop of a suspended machine.

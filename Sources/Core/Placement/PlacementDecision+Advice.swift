@@ -123,7 +123,7 @@ extension PlacementRefusal {
         case .processorDiffers, .hypervisorOlder:
             return
                 """
-                To avoid this problem, restart the machine instead of migrating it. Stop the machine (`ovm vm stop \(machine)`) and start \
+                Instead of migrating the machine, stop it (`ovm vm stop \(machine)`) and start \
                 it again (`ovm vm start \(machine)`). The pool then chooses a server again.
                 """
         case .storageNotShared:

@@ -169,7 +169,7 @@ package enum PlacementRefusal: Hashable, Sendable {
 
     private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
         if let vendor = gap.vendor {
-            return "has \(vendor) CPUs, but the guest comes from server \(server), which has CPUs of another vendor"
+            return "has \(vendor) CPUs, but the guest has been running on another vendor's CPUs (server \(server))"
         }
         let rest = gap.features.count - namedFeatures
         let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
@@ -194,7 +194,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .withoutRole: "does not have the role `vm`"
         case .imageNotReached(let image):
             image.root.map { "does not have the shared storage \($0), which holds the saved memory" }
-                ?? "cannot read the memory image, which is on the local disk of server \(image.name)"
+                ?? "cannot read the machine's saved memory, which is on the local disk of server \(image.name)"
         case .processorDiffers(let gap, let server): Self.words(gap, server)
         case .runsThere: "already hosts the machine"
         case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
@@ -207,7 +207,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .volumeIncomplete(let volume, let defect): "cannot use the disk or ISO file \"\(volume)\", which \(defect.words)"
         case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
         case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
-        case .storageNotSeen(let path): "cannot use \(path), because that path is outside its mounted storage folders"
+        case .storageNotSeen(let path): "cannot use \(path), because that path is outside the server's mounted storage folders"
         case .storageNotMounted(let root): "has not mounted the shared storage \(root)"
         case .bridgeMissing(let bridge): "has no bridge \(bridge)"
         case .brokenRule(let conflict): conflict.refusal

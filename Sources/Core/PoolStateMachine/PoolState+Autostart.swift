@@ -191,8 +191,8 @@ extension PoolState {
 extension AutostartSettings {
     /// The settings as a sentence about their machine.
     var words: String {
-        guard isOn else { return "Its automatic start is now off." }
-        let pause = delay > .zero ? " and a start delay of \(delay.components.seconds) s" : ""
-        return "Its automatic start is now on, with start order \(order)\(pause)."
+        guard isOn else { return "It no longer starts automatically." }
+        let pause = delay > .zero ? ", start delay \(delay.components.seconds) s" : ""
+        return "It now starts automatically (start order \(order)\(pause))."
     }
 }

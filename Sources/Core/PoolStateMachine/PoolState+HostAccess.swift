@@ -31,8 +31,8 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may use \(Self.list(settings.map(Self.phrase))), because such settings give access to the server \
-                itself. \(Self.advice(against: settings))
+                Only an administrator may set \(Self.phrases(for: settings)), because that gives access to the server itself. \
+                \(Self.advice(against: settings))
                 """)
         }
         guard settings.isEmpty else {
@@ -40,7 +40,7 @@ extension PoolState {
                 .administratorNeeded,
                 """
                 Only an administrator may use \(Self.list(foreign)) as a disk. The vm.cfg also has settings that only an administrator may \
-                choose (\(Self.list(settings.map(Self.phrase)))). Ask an administrator to make this change.
+                choose (\(Self.phrases(for: settings))). Ask an administrator to make this change.
                 """)
         }
         let released = self.settings.releasedPaths
@@ -61,13 +61,17 @@ extension PoolState {
         throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")
     }
 
-    /// Turns `disk xvda (script, format)` into "disk xvda with `script` and `format`", and `kernel` into "`kernel`".
+    private static func phrases(for settings: [String]) -> String {
+        PoolLimits.bounded(enumeration(settings.prefix(PoolLimits.hostSettings).map(phrase)))
+    }
+
+    /// Turns `disk xvda (script, format)` into "`script` and `format` for disk xvda", and `kernel` into "`kernel`".
     private static func phrase(for setting: String) -> String {
         guard setting.hasSuffix(")"), let start = setting.firstIndex(of: "(") else {
             return setting.hasSuffix(" more") ? setting : "`\(setting)`"
         }
         let parameters = setting[start...].dropFirst().dropLast().split(separator: ",").map { "`\($0.drop { $0 == " " })`" }
-        return "\(setting[..<start])with \(enumeration(parameters))"
+        return "\(enumeration(parameters)) for \(setting[..<start].dropLast())"
     }
 
     /// Tells a user how to do without settings that only an administrator may choose.
@@ -81,7 +85,7 @@ extension PoolState {
         guard parameters.contains("format") else { return "Remove these settings, or ask an administrator to make this change." }
         // The user must not simply remove the format, because the image would then be read as raw.
         let conversion = "To avoid the setting `format`, convert the disk file to a raw disk with `ovm disk import FILE`."
-        let others = parameters.allSatisfy { $0 == "format" } ? "" : " Remove the remaining settings that are named above."
+        let others = parameters.allSatisfy { $0 == "format" } ? "" : " Remove the other settings that give such access."
         return "\(conversion)\(others) If you cannot, ask an administrator to make this change."
     }
 

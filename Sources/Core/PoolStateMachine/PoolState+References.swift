@@ -73,7 +73,7 @@ extension PoolState {
 
     static func notFound(_ reference: GroupReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.groupNotFound, "The requested group does not exist. `ovm group ls` lists the groups.")
+            return Refused(.groupNotFound, "The request refers to a group that does not exist. `ovm group ls` lists the groups.")
         }
         return Refused(.groupNotFound, "There is no group \"\(name)\". `ovm group ls` lists the groups.")
     }

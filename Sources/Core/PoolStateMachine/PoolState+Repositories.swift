@@ -44,7 +44,7 @@ extension PoolState {
 
     func existing(_ reference: RepositoryReference) throws(Refused) -> Repository {
         guard let repository = repository(reference) else {
-            let name = if case .named(let name) = reference { "repository \"\(name)\"" } else { "such repository" }
+            let name = if case .named(let name) = reference { "repository \"\(name)\"" } else { "repository for this request" }
             throw Refused(.repositoryNotFound, "There is no \(name). `ovm storage ls` lists the repositories.")
         }
         return repository

@@ -388,7 +388,8 @@ extension RaftNode {
         leading.noticedStall = write
         guard configuration.allVoters != [id] else {
             let fault = "This server cannot write to its data directory, because the disk does not respond."
-            return effects.append(.notice("\(fault) No other server can take over as master. Check the disk."))
+            return effects.append(
+                .notice("\(fault) This server remains the master, because no other server can take over. Check the disk."))
         }
         guard let target = leading.transfer?.target ?? bestSuccessor else {
             return stepDown(because: "its local disk has stopped responding")

@@ -62,6 +62,6 @@ extension RaftNode {
         {
             emit(.timeoutNow, to: target)
         }
-        stepDown(because: "it is no longer a voting server")
+        stepDown(because: "it is no longer one of the servers that elect the master")
     }
 }

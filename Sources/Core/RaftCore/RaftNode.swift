@@ -233,7 +233,9 @@ extension RaftNode {
     func fault(in message: RaftMessage) -> String? {
         guard isWithinBounds(message.term) else { return "its Raft term, \(message.term), is out of range" }
         guard isWithinReach(message.term) else {
-            return "the election term jumps from \(term) to \(message.term), but the limit for one jump is \(RaftBounds.termStep)"
+            return """
+                the count of master elections jumps from \(term) to \(message.term), but the limit for one jump is \(RaftBounds.termStep)
+                """
         }
         switch message.body {
         case .preVoteRequest(let lastIndex, let lastTerm), .voteRequest(let lastIndex, let lastTerm, _):
@@ -306,7 +308,7 @@ extension RaftNode {
         guard offset <= totalSize, count <= totalSize - offset else {
             return "its data exceeds the announced size of \(totalSize) bytes"
         }
-        return count > 0 || totalSize == 0 ? nil : "the snapshot data is missing"
+        return count > 0 || totalSize == 0 ? nil : "the message lacks its copy of the pool data"
     }
 }
 

@@ -157,7 +157,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         case .faulty: ""
         case .lost:
             """
-            Wait a moment, then open the console again. If that fails, check the server (`ovm server ls`) and the virtual machine (`ovm vm \
+            Wait a moment, then try again. If that fails, check the server (`ovm server ls`) and the virtual machine (`ovm vm \
             ls`).
             """
         }

@@ -183,7 +183,7 @@ package final class PoolAPI: Sendable {
             " If no server works, run `systemctl status ovm-agent` on each one. More than half of the voting servers must be running."
         var refusal = APIRefusal(
             .noMaster, cause: "The request cannot be handled at the moment. \(SentenceText.of(cause))",
-            cure: "Try again later, or send the request to another server." + (suspectsMajority ? majority : ""))
+            cure: "Try again later. Another server may be able to take the request now." + (suspectsMajority ? majority : ""))
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }

@@ -86,7 +86,9 @@ package actor IdentityProvider: SignOnPort {
         provedBy answer: TokenDocument, nonce: String?, _ provider: KnownProvider
     ) async throws(SignOnFailure) -> DirectoryPerson {
         if let error = answer.error { throw Self.failure(ofError: error) }
-        guard let token = answer.id_token else { throw .unavailable(cause: "The identity provider sent no ID token.") }
+        guard let token = answer.id_token else {
+            throw .unavailable(cause: "The identity provider's answer has no proof of your identity (ID token).")
+        }
         do throws(TokenRefusal) {
             return try check(token, nonce, provider)
         } catch {

@@ -91,17 +91,17 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
     /// One sentence.
     var cause: String {
         switch self {
-        case .malformed: "The ID token of the identity provider cannot be read."
-        case .algorithmRefused: "The identity provider did not sign its ID token with RS256 or ES256."
-        case .unknownKey: "The login is signed with a key that the identity provider has not published."
-        case .wrongSignature: "The ID token from the identity provider has a wrong signature."
-        case .otherIssuer: "The ID token's issuer does not match `issuer` in the server's sso.json."
-        case .otherAudience: "The ID token is meant for another application (it does not match `clientID` in the server's sso.json)."
-        case .noSubject: "The user ID (claim `sub`) in the ID token is empty, or longer than 255 bytes."
-        case .expired: "The ID token has expired, or the clocks of this server and the identity provider differ."
+        case .malformed: "The identity provider's answer cannot be read."
+        case .algorithmRefused: "The identity provider did not sign its answer with the algorithm RS256 or ES256."
+        case .unknownKey: "The identity provider's answer is signed with a key that the provider has not published."
+        case .wrongSignature: "The identity provider's answer has a wrong signature."
+        case .otherIssuer: "The issuer in the identity provider's answer does not match `issuer` in the server's sso.json."
+        case .otherAudience: "The identity provider's answer is for another application than `clientID` in the server's sso.json."
+        case .noSubject: "The user ID (claim `sub`) in the identity provider's answer is empty, or longer than 255 bytes."
+        case .expired: "The identity provider's answer has expired, or the clocks of this server and the provider differ."
         case .notYetValid:
-            "The ID token from the identity provider is not valid yet. The clocks of this server and the provider probably differ."
-        case .otherNonce: "The ID token was issued for a different login attempt."
+            "The identity provider's answer is not valid yet. The clocks of this server and the provider probably differ."
+        case .otherNonce: "The identity provider's answer belongs to a different login attempt."
         }
     }
 

@@ -219,7 +219,7 @@ extension PeerNetwork: TransferPort {
                 network.refuse(
                     id, stream,
                     """
-                    After \(patience.components.seconds) s, the target server was still not ready to receive the virtual machine.
+                    The preparations to receive the virtual machine took longer than \(patience.components.seconds) s.
                     """)
             }
         }

@@ -45,8 +45,8 @@ package struct ServerSetup: Sendable {
                 cause: "\(path.prefix(80)) cannot be a storage root.",
                 cure:
                     """
-                    Set --storage-root to a path that begins with a slash. Leave out `.`, `..`, double slashes and a trailing \
-                    slash.
+                    Set --storage-root to a path that begins with a slash. The path must not end with a slash, or contain // or a folder \
+                    named `.` or `..`.
                     """
             )
         }

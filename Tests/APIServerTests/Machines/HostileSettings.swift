@@ -18,14 +18,14 @@ enum HostileSettings {
         ("disk = ['vdev=xvda, backendtype=qdisk, target=rbd:pool/image']", "rbd:pool/image"),
         ("disk = ['vdev=xvda, backendtype=qdisk, target=nbd:unix:/run/x']", "nbd:unix:/run/x"),
         (#"disk = ['vdev=xvda, target=json:{"driver":"host_device"}']"#, "json:"),
-        ("disk = ['nbd:10.0.0.1,raw,xvda']", "disk xvda with `script"), ("disk = ['drbd:res0,xvda,w']", "disk xvda with `script"),
-        ("disk = ['vdev=xvda, script=/OVS/users/evil, target=/OVS/users/a']", "disk xvda with `script"),
-        ("disk = ['/OVS/users/a,qcow2,xvda']", "disk xvda with `format"),
-        ("disk = ['tap:vhd:/OVS/users/a,xvda,w']", "disk xvda with `format"),
-        ("disk = ['vdev=xvda, format=qed, target=/OVS/users/a']", "disk xvda with `format"),
+        ("disk = ['nbd:10.0.0.1,raw,xvda']", "`script` for disk xvda"), ("disk = ['drbd:res0,xvda,w']", "`script` for disk xvda"),
+        ("disk = ['vdev=xvda, script=/OVS/users/evil, target=/OVS/users/a']", "`script` for disk xvda"),
+        ("disk = ['/OVS/users/a,qcow2,xvda']", "`format` for disk xvda"),
+        ("disk = ['tap:vhd:/OVS/users/a,xvda,w']", "`format` for disk xvda"),
+        ("disk = ['vdev=xvda, format=qed, target=/OVS/users/a']", "`format` for disk xvda"),
         ("disk = ['vdev=xvda, target=/OVS/users/a,file.filename=/etc/shadow']", "special characters"),
         ("disk = ['/OVS/users/a b,raw,xvda']", "special characters"), ("disk = ['/OVS/users/$(reboot),raw,xvda']", "special characters"),
-        ("disk = ['vdev=xvda, backend=storage, target=/OVS/users/a']", "disk xvda with `backend"),
+        ("disk = ['vdev=xvda, backend=storage, target=/OVS/users/a']", "`backend` for disk xvda"),
         ("disk = ['vdev=xvda, backendtype=standalone, target=/OVS/users/a']", "backendtype"),
         ("disk = ['vdev=xvda, specification=virtio, target=/OVS/users/a']", "specification"),
         ("disk = ['vdev=xvda, colo, colo-host=10.0.0.1, target=/OVS/users/a']", "colo-host"),
@@ -74,10 +74,10 @@ enum HostileSettings {
     ]
 
     private static let networks = [
-        ("vif = ['script=/bin/sh']", "vif 0 with `script"), ("vif = ['', {'script': '/bin/sh'}]", "vif 1 with `script"),
-        ("vif = ['vifname=eth0']", "vifname"), ("vif = ['ip=10.0.0.1']", "vif 0 with `ip"), ("vif = ['backend=net']", "backend"),
+        ("vif = ['script=/bin/sh']", "`script` for vif 0"), ("vif = ['', {'script': '/bin/sh'}]", "`script` for vif 1"),
+        ("vif = ['vifname=eth0']", "vifname"), ("vif = ['ip=10.0.0.1']", "`ip` for vif 0"), ("vif = ['backend=net']", "backend"),
         ("vif = ['netdev=eth0']", "gatewaydev"), ("vif = ['mtu=68']", "mtu"), ("vif = ['vlan=7']", "vlan"),
-        ("vif = ['model=vfio-pci']", "model"), ("vif = ['bridge=x;reboot']", "vif 0 with `bridge"), ("vif = ['wibble=1']", "wibble"),
+        ("vif = ['model=vfio-pci']", "model"), ("vif = ['bridge=x;reboot']", "`bridge` for vif 0"), ("vif = ['wibble=1']", "wibble"),
     ]
 
     private static let resources = [

@@ -32,7 +32,7 @@ struct FolderEngine: FileEngine {
             throw .other(
                 """
                 The file \(root.path)/\(RepositoryMarker.name) is damaged. Check with `ovm storage ls` whether the pool already has a \
-                repository in \(root.path). If that folder has no repository, delete the damaged file and try again. If it has a \
+                repository in \(root.path). If that folder has no repository, delete the damaged file and try again. If that folder has a \
                 repository, look up the repository's UUID with `ovm storage show NAME`. Then write that UUID into the damaged file, in the \
                 form {"identity": "UUID"}.
                 """)

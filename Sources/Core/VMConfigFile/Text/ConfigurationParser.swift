@@ -58,8 +58,8 @@ struct ConfigurationParser {
         if scanner.skip(";") { return }
         throw refuseAfterValue(
             cure: """
-                If a second setting begins here, move it to its own line. If this is a number, write digits only, such as `memory = 2048` \
-                for 2 GiB.
+                If a second setting begins here, move it to its own line. If the value is a number, write digits only, such as `memory = \
+                2048` for 2 GiB.
                 """)
     }
 

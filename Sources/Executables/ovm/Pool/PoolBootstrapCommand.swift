@@ -31,8 +31,7 @@ struct ServerOptions: ParsableArguments {
         name: .customLong("storage-root"),
         help: ArgumentHelp(
             """
-            A storage root: a folder with disk files or devices that a vm.cfg may use. Repeatable. Your folders replace the defaults \
-            (/OVS, /dev and /srv).
+            A storage root: a folder whose disk files and devices a vm.cfg may use. Repeatable (default: /OVS, /dev and /srv).
             """,
             discussion:
                 """

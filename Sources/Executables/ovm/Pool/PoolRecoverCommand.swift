@@ -17,8 +17,8 @@ struct PoolRecoverCommand: AsyncParsableCommand {
 
             1. Stop the agent on each surviving server: `systemctl disable --now ovm-agent`.
 
-            2. Run `ovm pool recover` on each surviving server, but do not confirm: press Enter at the prompt to cancel. Note the numbers \
-            `term` and `index` in the output. They show which server has the newest data.
+            2. Find out which server has the newest data. On each surviving server, run `ovm pool recover` and note the numbers `term` and \
+            `index`. Then cancel the command: leave the prompt empty and press Enter.
 
             3. Choose the server with the highest term. If several servers have that term, choose the server with the highest index.
 

@@ -137,7 +137,7 @@ package enum JoinTokenTextError: Error, Hashable, Sendable {
         switch self {
         case .tooLong(let bytes):
             """
-            A join token has at most \(JoinTokenText.longestText) bytes, but this text has \(bytes). \
+            A join token has at most \(JoinTokenText.longestText) bytes, but your input has \(bytes). \
             Copy the one line that `ovm pool token create` printed.
             """
         case .notAToken:

@@ -45,8 +45,8 @@ package enum PoolText {
         if let repository = repositories.first(where: { overlaps($0.location) }) {
             return TextTable.printable(
                 """
-                \(path) is now allowed, but virtual machines cannot use loose files there. They can use only the disks of a repository, \
-                such as "\(repository.name)". To make a disk from a file, run `ovm disk import FILE`.
+                The path \(path) overlaps repository "\(repository.name)". In a repository, virtual machines can use only the disks that \
+                `ovm disk ls` lists. To make a disk from a file, run `ovm disk import FILE`.
                 """)
         }
         return """

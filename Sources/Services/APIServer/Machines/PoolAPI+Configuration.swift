@@ -48,7 +48,7 @@ extension PoolAPI {
             let isValid = (1...4).contains(order.utf8.count) && order.allSatisfy { bootLetters.contains($0) }
             guard isValid else {
                 throw .badValue(
-                    "boot order", order, expected: "1 to 4 letters in boot order: c for disk, d for CD, n for network")
+                    "boot order", order, expected: "1 to 4 letters, one for each device to boot from: c for disk, d for CD, n for network")
             }
         }
         if let action = wanted.onCrash, !crashActions.contains(action) {

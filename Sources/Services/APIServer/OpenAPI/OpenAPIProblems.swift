@@ -159,8 +159,8 @@ enum OpenAPIProblems {
         PoolRefusal(
             .noServerFits,
             """
-            \(failure) virtual machine web01. Server beta cannot use \(path), because that path is outside its mounted storage folders. \
-            Choose a path inside a storage folder. `ovm server show beta` lists these folders.
+            \(failure) virtual machine web01. Server beta cannot use \(path), because that path is outside the server's mounted storage \
+            folders. Choose a path inside a storage folder. `ovm server show beta` lists these folders.
             """)
     }
 

@@ -70,7 +70,10 @@ extension PoolAPI {
                     The address \(APIRefusal.shown(name)) is not a valid DNS name (letters, digits, hyphens \
                     and dots).
                     """,
-                cure: "Repeat `ovm pool join` with a valid name in `--query HOST:PORT`. Clients reach the new server at this address."
+                cure: """
+                    Repeat `ovm pool join` with a valid name in `--query HOST:PORT`. That option sets the address at which clients reach \
+                    the new server.
+                    """
             )
         }
         return APIRefusal(

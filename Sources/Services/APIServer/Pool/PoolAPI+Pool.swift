@@ -35,7 +35,7 @@ extension PoolAPI {
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
-                Int(seconds), "delay for replacing an unreachable voting server", PoolLimits.voterReplacementSeconds,
+                Int(seconds), "value of --voter-replacement", PoolLimits.voterReplacementSeconds,
                 unit: "s")
         }
         let change = PoolSettingsChange(

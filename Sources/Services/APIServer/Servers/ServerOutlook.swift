@@ -33,7 +33,7 @@ struct ServerOutlook: Sendable {
         guard !reasons.isEmpty else { return "The pool has only one server." }
         let listed = reasons.prefix(3).joined(separator: " ")
         let rest = reasons.count - 3
-        let others = rest == 1 ? "One more server, not listed here," : "\(rest) more servers, not listed here,"
-        return rest > 0 ? "\(listed) \(others) cannot take the machine either." : listed
+        let others = rest == 1 ? "one other server" : "\(rest) other servers"
+        return rest > 0 ? "\(listed) The reasons for \(others) are not shown." : listed
     }
 }

@@ -39,7 +39,7 @@ extension DemoPool {
     }
 
     private func awaitTask(_ task: UInt64, of machine: String) async throws {
-        let ended = try await wait(for: "the disks of virtual machine \(machine)") {
+        let ended = try await wait(for: "the disks of virtual machine \"\(machine)\"") {
             let task = try await self.get(TaskDocument.self, "/v1/tasks/\(task)")
             return task.hasEnded ? task : nil
         }

@@ -129,7 +129,11 @@ extension DemoPool {
         let successor = try await wait(for: "a server to report the new master") { try await self.currentMaster() }
         say("failover: \(milliseconds) ms, server \(successor)")
         guard successor != name else {
-            throw DemoError("The demo killed \(name), but the pool still reports it as master. See the agents' logs in \(settings.folder).")
+            throw DemoError(
+                """
+                The demo killed the agent of server \(name), but the pool still reports \(name) as master. See the agents' logs in \
+                \(settings.folder).
+                """)
         }
         return number
     }
@@ -155,7 +159,7 @@ extension DemoPool {
             let own = try await self.appliedIndex(of: self.servers[number])
             return own >= goal ? own : nil
         }
-        _ = try await wait(for: "\(name) to report its virtual machines") {
+        _ = try await wait(for: "server \(name) to report its virtual machines") {
             let list = try await self.get(ServerListDocument.self, "/v1/servers")
             guard let server = list.servers.first(where: { $0.name == name }), server.status == "active" else { return nil as Bool? }
             let machines = try await self.get(MachineListDocument.self, "/v1/vms").machines.filter { $0.server == name }

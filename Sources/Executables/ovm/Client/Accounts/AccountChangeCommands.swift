@@ -123,7 +123,7 @@ struct AccountLockCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lock", abstract: "Lock an account without deleting it.",
         discussion: """
-            Nobody can use the account until you run `ovm account unlock`. The account's login sessions, event streams and consoles are \
+            Nobody can use the account until you run `ovm account unlock`. The account's login sessions, consoles and live event lists are \
             closed immediately. Its password and tokens work again after the unlock.
 
               ovm account lock anna --reason "on leave"

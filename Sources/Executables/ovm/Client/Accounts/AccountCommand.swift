@@ -131,8 +131,8 @@ struct AccountCommand: AsyncParsableCommand {
                 If you name someone else's account, the command prints the new token. \
                 With --pool-file, the command writes the token to a new pool file instead.
 
-                Without a name, the command replaces your own token. If your token is in your pool file, the command writes the new token \
-                to that file. If you logged in with `ovm login` instead, the command prints the new token and logs you out.
+                Without a name, the command replaces your own token. If you use a token from your pool file, the command writes the new \
+                token to that file. If you use a session from `ovm login`, the command prints the new token and logs you out.
 
                   ovm account rotate-token
                   ovm account rotate-token anna --pool-file anna.json

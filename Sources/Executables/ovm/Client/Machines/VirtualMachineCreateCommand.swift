@@ -24,7 +24,7 @@ struct VirtualMachineCreateCommand: AsyncParsableCommand {
               ovm vm create web02 -f web.cfg --preferred alpha,beta --autostart off
 
             If a server loses power, its virtual machines stop. The pool restarts them when the server is back, or when you declare the \
-            server dead. To prevent that restart for the new virtual machine, add --autostart off.
+            server dead. If the pool should not restart the new virtual machine, add --autostart off.
             """)
 
     @OptionGroup var options: ClientOptions

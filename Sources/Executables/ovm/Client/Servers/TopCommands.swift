@@ -29,7 +29,7 @@ struct ServerTopCommand: AsyncParsableCommand {
             MEM%, VCPU% and NET% show the percentage of each server's memory, virtual CPUs and bandwidth that is reserved for virtual \
             machines. "-" means that the value is unknown.
 
-            A server has room for several virtual CPUs per physical CPU. `ovm pool settings` shows this overcommit ratio.
+            The CPU capacity is the number of physical CPUs times the overcommit ratio. `ovm pool settings` shows that ratio.
 
               ovm server top
               ovm server top --sort cpu
@@ -53,10 +53,10 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Show the reserved resources of each virtual machine, live.",
         discussion: """
-            MEM% is the virtual machine's share of its server's memory. VCPU% is its share of the virtual CPUs that the server has room \
-            for. "-" means that the virtual machine is not on any server.
+            MEM% is the virtual machine's share of its server's memory. VCPU% is its share of the server's CPU capacity. "-" means that \
+            the virtual machine is not on any server.
 
-            A server has room for several virtual CPUs per physical CPU. `ovm pool settings` shows this overcommit ratio.
+            The CPU capacity is the number of physical CPUs times the overcommit ratio. `ovm pool settings` shows that ratio.
 
               ovm vm top
               ovm vm top --sort name

@@ -27,7 +27,7 @@ struct WebSocketOpening: Hashable, Sendable {
         guard offered.isEmpty || offered.contains(WebSocketHandshake.subprotocol) else {
             throw .badField(
                 "Sec-WebSocket-Protocol", headers["sec-websocket-protocol"] ?? "",
-                expected: "\(WebSocketHandshake.subprotocol), or omit the header")
+                expected: "\"\(WebSocketHandshake.subprotocol)\", or omit the header")
         }
         answer = WebSocketHandshake.answer(to: key)
         isSubprotocolNamed = !offered.isEmpty
