@@ -30,7 +30,7 @@ struct DescriptorTests {
             (
                 "<a><b></a>", 1,
                 """
-                has a closing XML tag without a matching opening tag
+                has an XML element that is closed wrongly
                 """
             ), ("<a>", 1, "has incomplete XML"), ("", 1, "has incomplete XML"),
             ("<a b=c>", 1, "has an XML attribute without quotation marks"), ("x<a/>", 1, "has text outside of its XML elements"),

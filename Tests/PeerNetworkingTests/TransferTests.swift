@@ -185,7 +185,7 @@ private func failure<Value>(_ body: () async throws -> Value) async -> String? {
 
             #expect(
                 sender == """
-                    Server server2 aborted the transfer. The preparations to receive the virtual machine took longer than 0 s.
+                    Server server2 aborted the transfer, because the preparations to receive the virtual machine took longer than 0 s.
                     """)
             #expect(receiver == "Server server1 did not start sending the virtual machine within 0 s.")
             #expect(await scene.receiving.waitingCalls == 0)

@@ -41,7 +41,7 @@ struct DeathTests {
 
         #expect(outcome == .done(.none))
         #expect(freed.placement == nil && freed.status == .poweredOff)
-        #expect(freed.cause == "Server beta was declared dead while the virtual machine was starting or running there.")
+        #expect(freed.cause == "Server beta was declared dead while the virtual machine was on that server.")
         #expect(!beta.isSessionOpen && beta.death?.boot == beta.boot)
         #expect(beta.death?.ended == [EndedPlacement(machine: pool.id, epoch: PlacementEpoch(1))])
         let placement = try #require(try pool.machine.placement)

@@ -44,7 +44,7 @@ struct HostAccessTests {
             expectRefused(outcome, .administratorNeeded)
             guard case .refused(let refusal) = outcome else { return }
             #expect(refusal.message.split(separator: ". ").count == 2, "more than a cause and a cure: \(refusal.message)")
-            #expect(settings == nil || refusal.message.contains("set `bootloader` and `script` for vif 0,"), "\(refusal.message)")
+            #expect(settings == nil || refusal.message.contains(": `bootloader`; `script` for vif 0."), "\(refusal.message)")
         }
         let definition = try PoolScene.definition(hostSettings: ["bootloader"])
         #expect(isDone(scene.apply(.createMachine(definition), by: .root(PoolScene.one))))

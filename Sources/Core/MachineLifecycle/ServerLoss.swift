@@ -45,7 +45,7 @@ extension VirtualMachine {
     package func serverWasOff(_ event: String, sharedRoots: [String], _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let placement, !step.endInImage(placement) else { return step }
-        let cause = "Server \(step.server.name) \(event) while the virtual machine was starting or running there."
+        let cause = "Server \(step.server.name) \(event) while the virtual machine was on that server."
         // An automatic start also counts as failed, because building the domain may be what ends the server.
         if awaitedStart != nil {
             step.failAutomaticStart(placement, cause: cause)

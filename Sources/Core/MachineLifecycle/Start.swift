@@ -39,7 +39,7 @@ extension VirtualMachine {
         }
         guard server.isHeard else { return step }
         if former.end != nil || step.machine.placement?.order?.status != nil {
-            if wasUnknown { step.explain("Server \(server.name) is reachable again, and has reported this status.") }
+            if wasUnknown { step.explain("Server \(server.name) is reachable again, so the status is no longer Unknown.") }
         } else if wasUnknown {
             let state = isPaused ? "It reports that the guest is paused." : "The virtual machine kept running."
             step.explain("Server \(server.name) is reachable again. \(state)")

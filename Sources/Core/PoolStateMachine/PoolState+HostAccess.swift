@@ -31,8 +31,8 @@ extension PoolState {
             throw Refused(
                 .administratorNeeded,
                 """
-                Only an administrator may set \(Self.phrases(for: settings)), because that gives access to the server itself. \
-                \(Self.advice(against: settings))
+                Your values for these settings give access to the server itself, so they need an administrator: \
+                \(Self.phrases(for: settings)). \(Self.advice(against: settings))
                 """)
         }
         guard settings.isEmpty else {
@@ -62,15 +62,15 @@ extension PoolState {
     }
 
     private static func phrases(for settings: [String]) -> String {
-        PoolLimits.bounded(enumeration(settings.prefix(PoolLimits.hostSettings).map(phrase)))
+        PoolLimits.bounded(settings.prefix(PoolLimits.hostSettings).map(phrase).joined(separator: "; "))
     }
 
     /// Turns `disk xvda (script, format)` into "`script` and `format` for disk xvda", and `kernel` into "`kernel`".
     private static func phrase(for setting: String) -> String {
-        guard setting.hasSuffix(")"), let start = setting.firstIndex(of: "(") else {
-            return setting.hasSuffix(" more") ? setting : "`\(setting)`"
-        }
-        let parameters = setting[start...].dropFirst().dropLast().split(separator: ",").map { "`\($0.drop { $0 == " " })`" }
+        // Words with a blank describe something, and are no key.
+        func quoted(_ words: Substring) -> String { words.contains(" ") ? String(words) : "`\(words)`" }
+        guard setting.hasSuffix(")"), let start = setting.firstIndex(of: "(") else { return quoted(setting[...]) }
+        let parameters = setting[start...].dropFirst().dropLast().split(separator: ",").map { quoted($0.drop { $0 == " " }) }
         return "\(enumeration(parameters)) for \(setting[..<start].dropLast())"
     }
 
@@ -85,7 +85,7 @@ extension PoolState {
         guard parameters.contains("format") else { return "Remove these settings, or ask an administrator to make this change." }
         // The user must not simply remove the format, because the image would then be read as raw.
         let conversion = "To avoid the setting `format`, convert the disk file to a raw disk with `ovm disk import FILE`."
-        let others = parameters.allSatisfy { $0 == "format" } ? "" : " Remove the other settings that give such access."
+        let others = parameters.allSatisfy { $0 == "format" } ? "" : " Remove the other listed settings."
         return "\(conversion)\(others) If you cannot, ask an administrator to make this change."
     }
 

@@ -159,8 +159,8 @@ extension StorageFindings {
         guard names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }) else {
             return
                 """
-                The OVA file contains a file name that is longer than \(PoolLimits.factBytes) bytes. Unpack the file, and upload its disk \
-                images one by one, with short names.
+                The OVA file contains a file name or machine name that is longer than \(PoolLimits.factBytes) bytes. Unpack the file, and \
+                upload its disk images one by one, with short names.
                 """
         }
         guard members.count <= PoolLimits.packageMembers else {

@@ -96,7 +96,11 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
         case .unknownKey: "The identity provider's answer is signed with a key that the provider has not published."
         case .wrongSignature: "The identity provider's answer has a wrong signature."
         case .otherIssuer: "The issuer in the identity provider's answer does not match `issuer` in the server's sso.json."
-        case .otherAudience: "The identity provider's answer is for another application than `clientID` in the server's sso.json."
+        case .otherAudience:
+            """
+            The identity provider's answer is meant for another application. Its client ID does not match `clientID` in the server's \
+            sso.json.
+            """
         case .noSubject: "The user ID (claim `sub`) in the identity provider's answer is empty, or longer than 255 bytes."
         case .expired: "The identity provider's answer has expired, or the clocks of this server and the provider differ."
         case .notYetValid:

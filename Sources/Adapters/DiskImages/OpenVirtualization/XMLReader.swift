@@ -47,7 +47,7 @@ struct XMLReader {
                 let name = try readName()
                 skipBlanks()
                 guard skip(">"), let element = open.popLast(), element.name == name else {
-                    throw mistake("has a closing XML tag without a matching opening tag")
+                    throw mistake("has an XML element that is closed wrongly")
                 }
                 guard !open.isEmpty else { return element }
                 open[open.count - 1].add(element)

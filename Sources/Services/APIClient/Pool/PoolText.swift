@@ -45,8 +45,8 @@ package enum PoolText {
         if let repository = repositories.first(where: { overlaps($0.location) }) {
             return TextTable.printable(
                 """
-                The path \(path) overlaps repository "\(repository.name)". In a repository, virtual machines can use only the disks that \
-                `ovm disk ls` lists. To make a disk from a file, run `ovm disk import FILE`.
+                The path \(path) overlaps repository "\(repository.name)". Virtual machines can use only the disks and ISO files of that \
+                repository, not other files in its folder. To make a disk from a file, run `ovm disk import FILE`.
                 """)
         }
         return """

@@ -35,7 +35,7 @@ extension PoolAPI {
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
-                Int(seconds), "value of --voter-replacement", PoolLimits.voterReplacementSeconds,
+                Int(seconds), "waiting time for a voter replacement", PoolLimits.voterReplacementSeconds,
                 unit: "s")
         }
         let change = PoolSettingsChange(
