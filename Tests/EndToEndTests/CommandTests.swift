@@ -312,7 +312,7 @@ struct CommandTests {
         #expect(try output("pool show").contains("/OVS/users"))
         #expect(try output("pool set --release /OVS/old --unrelease /OVS/users").contains("user disk paths    /OVS/old\n"))
         #expect(try !output("pool set --disallow-disk-path /OVS/old").contains("/OVS/"))
-        #expect(try ovm("pool set --allow-disk-path /mnt/typo").errors.contains("No server has storage at /mnt/typo."))
+        #expect(try ovm("pool set --allow-disk-path /mnt/typo").errors.hasPrefix("Warning: No server has storage at /mnt/typo."))
         #expect(try ovm("pool set --disallow-disk-path /mnt/typo --allow-disk-path /OVS/a/b").errors.isEmpty)
         #expect(try ovm("pool set --disallow-disk-path /OVS/a/b --allow-disk-path /OVS/a").errors.contains("can still use /OVS/a/b"))
         #expect(former.contains(#/"overcommitRatio" ?: ?4/#) && former.contains(#/"changedAt" ?: ?[0-9]+/#), "\(former)")

@@ -112,6 +112,7 @@ struct CompletionTests {
         let tagged = try run("vm", "tag", "set", "web*", "role", "web")
         let sized = try scene.run("vm", "set", "--tag", "role=web", "--vcpus", "1", "--memory", "64M", "--pool", pool)
         let started = try run("vm", "start", "--tag", "role=web")
+        let resumed = try run("vm", "resume", "--tag", "role=web")
         let running = try run("vm", "ls", "--status", "Running", "--server", "alpha")
         let changed = try run("vm", "set", "web*", "--memory", "32M")
         let unconfirmed = try ["stop", "reboot"].map { try run("vm", $0, "--all", "--force") }
@@ -123,9 +124,10 @@ struct CompletionTests {
         let left = try run("vm", "ls")
         let allFailed = try scene.run("vm", "pause", "db01", "gone", "--pool", pool)
         let unmatched = try scene.run("event", "ls", "--by", "nobdy", "--pool", pool)
-        let events = try run("event", "ls", "--limit", "2")
+        // The time has the form of the column TIME.
+        let events = try run("event", "ls", "--limit", "2", "--from", "2011-06-30 08:05:09Z")
 
-        for outcome in [tagged, started, running, changed, unharmed, untagged, deleted] {
+        for outcome in [tagged, started, resumed, running, changed, unharmed, untagged, deleted] {
             #expect(outcome.status == 0 && outcome.output == "web01\nweb02\n", "\(outcome)")
         }
         // The virtual machine that is off already counts as a success.

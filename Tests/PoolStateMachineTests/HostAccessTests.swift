@@ -191,7 +191,8 @@ struct HostAccessTests {
     @Test(
         "a path that is unclear, or a folder of the system, cannot be released",
         arguments: [
-            "users", "", "/OVS/../etc", "/", "//", "/dev", "/etc/", "/./proc", "/var/lib", "/" + String(repeating: "a", count: 5_000),
+            "users", "", "/OVS/../etc", "/", "//", "/dev", "/etc/", "/./proc", "/var/lib", "/var/lib/ovm",
+            "/" + String(repeating: "a", count: 5_000),
         ])
     func refusesPaths(path: String) throws {
         var scene = try PoolScene()

@@ -64,7 +64,7 @@ struct RefusalTests {
         let ended = scene.perform(.unpause(domain: running))
         let absent = scene.perform(.unpause(domain: 99))
 
-        #expect(building == .failed(cause: "The machine's domain (ID 2) is not completely built."))
+        #expect(building == .failed(cause: "The hypervisor is still creating the guest (domain 2)."))
         #expect(again == .failed(cause: "The hypervisor reports that domain 1 is not paused."))
         #expect(ended == .failed(cause: "Domain 1 has already shut down or crashed."))
         #expect(absent == .failed(cause: "Domain 99 does not exist."))

@@ -45,7 +45,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .noSuchBridge(let bridge): "The bridge \(bridge) does not exist."
         case .noSuchDisk(let path): "The disk \(path) is outside the folders that this server allows for disks."
         case .tooManyDomains: "The host already has \(SimulatedHostLimits.domains) domains, which is its limit."
-        case .stillBuilding(let number): "The machine's domain (ID \(number)) is not completely built."
+        case .stillBuilding(let number): "The hypervisor is still creating the guest (domain \(number))."
         case .notPaused(let number): "The hypervisor reports that domain \(number) is not paused."
         case .notRunning(let number): "Domain \(number) is not running."
         case .alreadyEnded(let number): "Domain \(number) has already shut down or crashed."

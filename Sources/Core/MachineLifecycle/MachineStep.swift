@@ -178,9 +178,9 @@ package struct ServerView: Sendable {
     package var cureOfSilence: String {
         if mustJoinAgain {
             return """
-                Server \(name) takes no commands from the pool any more, because the pool was rebuilt on another server (`ovm pool \
-                recover`). Switch \(name) off, so that none of its virtual machines can run on two servers at once. Then run `ovm server \
-                declare-dead \(name)` and `ovm server remove \(name)`. Afterwards, \(name) can join again with an empty data directory.
+                Server \(name) has taken no commands from the pool since somebody ran `ovm pool recover` on another server. Switch \(name) \
+                off, so that none of its virtual machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and \
+                `ovm server remove \(name)`. Afterwards, \(name) can join again with an empty data directory.
                 """
         }
         let start = "Make sure that the agent runs on server \(name) (`systemctl start ovm-agent`)"

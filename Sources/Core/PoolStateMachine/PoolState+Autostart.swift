@@ -191,7 +191,7 @@ extension PoolState {
 extension AutostartSettings {
     /// The settings as a sentence about their machine.
     var words: String {
-        guard isOn else { return "It does not start automatically." }
+        guard isOn else { return "Automatic start is now turned off." }
         let pause = delay > .zero ? ", start delay \(delay.components.seconds) s" : ""
         return "It now starts automatically (start order \(order)\(pause))."
     }

@@ -84,7 +84,8 @@ extension PoolState {
         }
         guard parameters.contains("format") else { return "Remove these settings, or ask an administrator to make this change." }
         // The user must not simply remove the format, because the image would then be read as raw.
-        let conversion = "To avoid the setting `format`, convert the disk file to a raw disk with `ovm disk import FILE`."
+        let conversion =
+            "Users may attach only raw disks. Convert the disk file with `ovm disk import FILE`, and use the path of the new disk."
         let others = parameters.allSatisfy { $0 == "format" } ? "" : " Remove the other listed settings."
         return "\(conversion)\(others) If you cannot, ask an administrator to make this change."
     }

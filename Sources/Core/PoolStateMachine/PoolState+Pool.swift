@@ -100,7 +100,7 @@ extension PoolState {
 
     /// The folders of the system. A user who may name a file there as a disk is root on the server.
     private static let systemFolders: Set<String> = [
-        "/", "/boot", "/dev", "/etc", "/home", "/lib", "/proc", "/root", "/run", "/sys", "/usr", "/var", "/var/lib",
+        "/", "/boot", "/dev", "/etc", "/home", "/lib", "/proc", "/root", "/run", "/sys", "/usr", "/var", "/var/lib", "/var/lib/ovm",
     ]
 
     private func checkReleasedPaths(_ change: PoolSettingsChange) throws(Refused) {

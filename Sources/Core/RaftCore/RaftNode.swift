@@ -308,7 +308,7 @@ extension RaftNode {
         guard offset <= totalSize, count <= totalSize - offset else {
             return "its data exceeds the announced size of \(totalSize) bytes"
         }
-        return count > 0 || totalSize == 0 ? nil : "the message lacks its copy of the pool data"
+        return count > 0 || totalSize == 0 ? nil : "the message should contain pool data, but does not"
     }
 }
 

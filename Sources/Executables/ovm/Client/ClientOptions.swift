@@ -103,7 +103,8 @@ struct MomentArgument: ExpressibleByArgument, Sendable {
             guard !isOverflown else { return nil }
             time = APITime(milliseconds: now - ago)
         } else {
-            guard let read = APITime(internet: argument) else { return nil }
+            // Tables show a blank in place of the T, and operators copy times from them.
+            guard let read = APITime(internet: argument.replacing(" ", with: "T")) else { return nil }
             time = read
         }
     }

@@ -1,6 +1,7 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
+import PoolModel
 
 /// `ovm vm suspend`
 struct VirtualMachineSuspendCommand: AsyncParsableCommand {
@@ -49,7 +50,8 @@ struct VirtualMachineResumeCommand: AsyncParsableCommand {
     @OptionGroup var selection: MachineSelectionArguments
 
     func run() async throws {
-        try await MachineOperationRun(options, reason, wait, selection, word: "resuming").run { client, name throws(ClientError) in
+        try await MachineOperationRun(options, reason, wait, selection, word: "resuming", towards: .running).run {
+            client, name throws(ClientError) in
             try await client.resumeMachine(name)
         }
     }

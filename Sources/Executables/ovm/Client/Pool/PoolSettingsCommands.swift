@@ -113,8 +113,10 @@ struct PoolSetCommand: AsyncParsableCommand {
                 Console.note("The pool's time is now \(QuantityText.time(time)).\n")
             }
             try console.show(settings) { PoolText.properties(of: settings) }
-            for warning in allowed.compactMap({ PoolText.warning(ofAllowed: $0, on: servers, repositories) }) { Console.complain(warning) }
-            for warning in disallowed.compactMap({ PoolText.warning(ofDisallowed: $0, in: settings) }) { Console.complain(warning) }
+            let warnings =
+                allowed.compactMap { PoolText.warning(ofAllowed: $0, on: servers, repositories) }
+                + disallowed.compactMap { PoolText.warning(ofDisallowed: $0, in: settings) }
+            for warning in warnings { Console.note("Warning: \(warning)\n") }
         }
     }
 }
