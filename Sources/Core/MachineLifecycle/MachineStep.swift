@@ -49,7 +49,7 @@ package struct MachineStep: Sendable {
         guard shown != former else { return }
         note(
             .machineStatus,
-            "Virtual machine \(machine.name) \(machine.status.predicate) and could not be \(action.participle). \(cause)")
+            "Virtual machine \(machine.name) \(machine.status.predicate) and could not be \(action.operation.participle). \(cause)")
     }
 
     mutating func note(_ kind: PoolEventKind, _ text: String) { events.append(Event(kind: kind, text: text)) }

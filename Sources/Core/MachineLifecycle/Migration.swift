@@ -185,18 +185,18 @@ extension MachineAction {
         }
     }
 
-    /// The action after "could not be".
-    var participle: String {
+    /// The operation that orders this action.
+    var operation: MachineOperation {
         switch self {
-        case .start: "started"
-        case .stop: "stopped"
-        case .reboot: "rebooted"
-        case .pause: "paused"
-        case .unpause: "unpaused"
-        case .suspend: "suspended"
-        case .migrate: "migrated"
-        case .resize: "resized"
-        case .changeDevice: "reconfigured"
+        case .start: .start
+        case .stop: .stop
+        case .reboot: .reboot
+        case .pause: .pause
+        case .unpause: .unpause
+        case .suspend: .suspend
+        case .migrate: .migrate
+        case .resize: .resize
+        case .changeDevice: .changeDevices
         }
     }
 }
