@@ -84,6 +84,28 @@ struct ProcessorRoundTripTests {
         #expect(try PoolState(restoring: fast).digest != state.digest)
     }
 
+    @Test(
+        "the failed checks of a server are kept in a snapshot, change the digest, and add no event",
+        arguments: [FailedChecks(codes: ["no-bridge", "a-future-code"]), FailedChecks(repositories: [UniqueIdentifier(high: 1, low: 2)])])
+    func roundTripsFailedChecks(_ failed: FailedChecks) throws {
+        var state = try Self.state(nil)
+        var facts = try #require(state.servers[ServerID(1)]?.facts)
+        facts.failedChecks = failed
+        let command = PoolCommand.serverFacts(server: ServerID(1), session: SessionNumber(1), facts)
+        let entry = PoolEntry(command: command, principal: .server(ServerID(1)), proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
+        let events = state.events.count
+        #expect(state.apply(entry, at: state.appliedIndex.next).outcome == .done(.none))
+        var healthy = state.parts
+        healthy.servers[0].facts?.failedChecks = .none
+
+        let restored = try WireSnapshotCoding().decode(WireSnapshotCoding().encode(state))
+
+        #expect(restored.servers[ServerID(1)]?.facts?.failedChecks == failed && restored.digest == state.digest)
+        #expect(try PoolState(restoring: healthy).digest != state.digest)
+        #expect(state.events.count == events)
+        #expect(!FailedChecks(codes: ["\u{1B}[2J"]).isWellFormed)
+    }
+
     @Test("other CPUs or missing CPUs change the digest")
     func digests() throws {
         func changed(_ words: [UInt32], live: [DomainType], nodes: Int = 2, model: String = "m", vendor: String = "v") throws -> PoolState {

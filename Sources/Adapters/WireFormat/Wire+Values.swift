@@ -120,6 +120,8 @@ extension WireFacts {
         if let facts = facts.processor { processor = WireProcessor(facts) }
         if let time = facts.slowWriteTime { slowWriteMilliseconds = time.wholeNanoseconds / 1_000_000 }
         repositories = facts.repositories.map { WireRepositorySighting($0) }
+        failedChecks = facts.failedChecks.codes
+        failedRepositories = facts.failedChecks.repositories.map { WireUuid($0) }
     }
 
     func model() throws(WireError) -> PoolModel.ServerFacts {
@@ -146,6 +148,8 @@ extension WireFacts {
             domainTypes: try WireField.domainTypes(domainTypes, "facts.domain_types"),
             hypervisor: hypervisor, processor: hasProcessor ? try processor.model() : nil,
             repositories: try repositories.converted { (wire) throws(WireError) in try wire.model() })
+        facts.failedChecks = FailedChecks(codes: failedChecks, repositories: failedRepositories.map(\.model))
+        guard facts.failedChecks.isWellFormed else { throw .outOfRange("facts.failed_checks") }
         if hasSlowWriteMilliseconds {
             facts.slowWriteTime = .milliseconds(try WireField.amount(slowWriteMilliseconds, "facts.slow_write_milliseconds"))
         }

@@ -76,6 +76,8 @@ package enum PoolLimits {
     package static let cards = 256
     package static let bridges = 1_024
     package static let storageRoots = 256
+    /// The number of faults that the checks of one server report.
+    package static let failedChecks = 64
     /// The size of all facts that a server reports. Its HELLO must fit into one log entry.
     package static let factsBytes = 256 * 1024
     /// The size of a log entry, as `approximateSize` counts it. It is half of the frame (1 MiB) that carries the entry to the other

@@ -100,11 +100,12 @@ package struct ServerFacts: Hashable, Sendable {
     package var slowWriteTime: Duration?
     /// The repositories of the pool that the server sees, sorted by identity.
     package var repositories: [RepositorySighting]
+    package var failedChecks: FailedChecks
 
     package init(
         totalMemory: Mebibytes, reservedMemory: Mebibytes, processors: Int, cards: [NetworkInterfaceCard], bridges: [NetworkBridge],
         storageRoots: [StorageRoot], domainTypes: [DomainType], hypervisor: String, processor: ProcessorFacts? = nil,
-        repositories: [RepositorySighting] = []
+        repositories: [RepositorySighting] = [], failedChecks: FailedChecks = .none
     ) {
         self.totalMemory = totalMemory
         self.reservedMemory = reservedMemory
@@ -116,6 +117,7 @@ package struct ServerFacts: Hashable, Sendable {
         self.hypervisor = hypervisor
         self.processor = processor
         self.repositories = repositories.sorted { $0.identity < $1.identity }
+        self.failedChecks = failedChecks
     }
 
     /// The maximum size of the lists in bytes, on a disk and on the wire.
@@ -127,7 +129,8 @@ package struct ServerFacts: Hashable, Sendable {
         }
         let roots = storageRoots.reduce(0) { $0 + $1.path.utf8.count + ($1.identity?.utf8.count ?? 0) + perItem }
         return cards + bridges + roots + domainTypes.count * perItem + hypervisor.utf8.count + (processor?.listedBytes ?? 0)
-            + repositories.count * 2 * perItem
+            + (repositories.count * 2 + failedChecks.repositories.count) * perItem
+            + failedChecks.codes.reduce(0) { $0 + $1.utf8.count + perItem }
     }
 
     /// Returns the same facts with additional memory that the pool cannot use.
@@ -135,7 +138,7 @@ package struct ServerFacts: Hashable, Sendable {
         ServerFacts(
             totalMemory: totalMemory, reservedMemory: reservedMemory + more, processors: processors, cards: cards, bridges: bridges,
             storageRoots: storageRoots, domainTypes: domainTypes, hypervisor: hypervisor, processor: processor,
-            repositories: repositories)
+            repositories: repositories, failedChecks: failedChecks)
     }
 
     /// Returns the same facts with the repositories that the server sees now.
@@ -143,7 +146,7 @@ package struct ServerFacts: Hashable, Sendable {
         ServerFacts(
             totalMemory: totalMemory, reservedMemory: reservedMemory, processors: processors, cards: cards, bridges: bridges,
             storageRoots: storageRoots, domainTypes: domainTypes, hypervisor: hypervisor, processor: processor,
-            repositories: repositories)
+            repositories: repositories, failedChecks: failedChecks)
     }
 
     /// The memory that all virtual machines of the pool may use together.

@@ -234,6 +234,13 @@ extension ServerFacts {
             digest.add("slow disk")
             digest.add(UInt64(bitPattern: slowWriteTime.wholeNanoseconds))
         }
+        if !failedChecks.isEmpty {
+            digest.add("failed checks")
+            digest.add(failedChecks.codes.count)
+            failedChecks.codes.forEach { digest.add($0) }
+            digest.add(failedChecks.repositories.count)
+            failedChecks.repositories.forEach { digest.add($0) }
+        }
         // Added only if there are any, for the same reason.
         guard !repositories.isEmpty else { return }
         digest.add("repositories")

@@ -149,6 +149,8 @@ extension PoolState {
         // The free space of a repository changes often, and has its own events.
         var others = server.facts
         others?.repositories = facts.repositories
+        // The status of the pool shows the failed checks. An event about CPUs and memory would not explain them.
+        others?.failedChecks = facts.failedChecks
         if others != facts { noteFacts(of: server, facts, former, entry) }
         assignWaitingJobs()
         return .none
@@ -173,6 +175,10 @@ extension PoolState {
                 \(PoolLimits.bridges) bridges, \(PoolLimits.storageRoots) storage roots, and \(PoolLimits.factBytes) bytes for a name. \
                 Remove or rename some devices on the server.
                 """)
+        }
+        guard facts.failedChecks.isWellFormed else {
+            throw Refused(
+                .invalidValue, "The server reports too many failed checks, or one with an invalid code. Report this as a bug in ovm.")
         }
         guard facts.listedBytes <= PoolLimits.factsBytes else {
             throw Refused(

@@ -165,6 +165,17 @@ nonisolated struct WireFacts: @unchecked Sendable {
     set {_uniqueStorage()._repositories = newValue}
   }
 
+  /// The codes of the faults that the agent's checks find, and the repositories to which it cannot write.
+  var failedChecks: [String] {
+    get {_storage._failedChecks}
+    set {_uniqueStorage()._failedChecks = newValue}
+  }
+
+  var failedRepositories: [WireUuid] {
+    get {_storage._failedRepositories}
+    set {_uniqueStorage()._failedRepositories = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -6528,7 +6539,7 @@ nonisolated extension WireStorageRoot: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Facts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}total_mebibytes\0\u{3}reserved_mebibytes\0\u{1}processors\0\u{1}cards\0\u{1}bridges\0\u{3}storage_roots\0\u{3}domain_types\0\u{1}hypervisor\0\u{2}4processor\0\u{3}slow_write_milliseconds\0\u{1}repositories\0\u{3}failed_checks\0\u{3}failed_repositories\0")
 
   fileprivate class _StorageClass {
     var _totalMebibytes: Int64 = 0
@@ -6542,6 +6553,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _processor: WireProcessor? = nil
     var _slowWriteMilliseconds: Int64? = nil
     var _repositories: [WireRepositorySighting] = []
+    var _failedChecks: [String] = []
+    var _failedRepositories: [WireUuid] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6563,6 +6576,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _processor = source._processor
       _slowWriteMilliseconds = source._slowWriteMilliseconds
       _repositories = source._repositories
+      _failedChecks = source._failedChecks
+      _failedRepositories = source._failedRepositories
     }
   }
 
@@ -6592,6 +6607,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._processor) }()
         case 61: try { try decoder.decodeSingularInt64Field(value: &_storage._slowWriteMilliseconds) }()
         case 62: try { try decoder.decodeRepeatedMessageField(value: &_storage._repositories) }()
+        case 63: try { try decoder.decodeRepeatedStringField(value: &_storage._failedChecks) }()
+        case 64: try { try decoder.decodeRepeatedMessageField(value: &_storage._failedRepositories) }()
         default: break
         }
       }
@@ -6637,6 +6654,12 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if !_storage._repositories.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._repositories, fieldNumber: 62)
       }
+      if !_storage._failedChecks.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._failedChecks, fieldNumber: 63)
+      }
+      if !_storage._failedRepositories.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._failedRepositories, fieldNumber: 64)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6657,6 +6680,8 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._processor != rhs_storage._processor {return false}
         if _storage._slowWriteMilliseconds != rhs_storage._slowWriteMilliseconds {return false}
         if _storage._repositories != rhs_storage._repositories {return false}
+        if _storage._failedChecks != rhs_storage._failedChecks {return false}
+        if _storage._failedRepositories != rhs_storage._failedRepositories {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -1,0 +1,25 @@
+/// The checks of `ovm doctor` that fail when a server's agent runs them. They are a part of the server's facts.
+package struct FailedChecks: Hashable, Sendable {
+    /// The codes of the faults, sorted, for example `no-bridge`. The pool does not interpret them, so a newer agent may report new ones.
+    package let codes: [String]
+    /// The identities of the repositories to which the server cannot write, sorted.
+    package let repositories: [UniqueIdentifier]
+
+    package static let none = FailedChecks()
+
+    package init(codes: [String] = [], repositories: [UniqueIdentifier] = []) {
+        self.codes = Set(codes).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+        self.repositories = Set(repositories).sorted()
+    }
+
+    package var isEmpty: Bool { codes.isEmpty && repositories.isEmpty }
+
+    /// Whether the lists are within the limits of a pool, and each code has only `[a-z0-9-]`. Codes reach the terminals of operators.
+    package var isWellFormed: Bool {
+        codes.count <= PoolLimits.failedChecks && repositories.count <= PoolLimits.repositories
+            && codes.allSatisfy { code in
+                (1...PoolLimits.factBytes).contains(code.utf8.count)
+                    && code.utf8.allSatisfy { (0x61...0x7A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D }
+            }
+    }
+}
