@@ -27,8 +27,8 @@ pages-if-possible: deps
 build: deps pages-if-possible ## Build as for the tests, and check the imports of all modules (DEBUG_INFO=dwarf: for a debugger)
 	swift build $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
-release: deps pages-if-possible ## Build for release
-	swift build -c release --product ovm $(OPTIONS)
+release: deps pages-if-possible ## Build for release. The program contains Swift's libraries, so it runs without Swift
+	swift build -c release --product ovm --static-swift-stdlib $(OPTIONS)
 
 lint: ## Check the formatting
 	swift format lint --strict --parallel -r Sources Tests Package.swift

@@ -25,7 +25,7 @@ let products: [String: Target.Dependency] = [
     "NIOTLS": .product(name: "NIOTLS", package: "swift-nio"),
     "NIOHTTP1": .product(name: "NIOHTTP1", package: "swift-nio"),
     "NIOWebSocket": .product(name: "NIOWebSocket", package: "swift-nio"),
-    "NIOFoundationCompat": .product(name: "NIOFoundationCompat", package: "swift-nio"),
+    "NIOFoundationEssentialsCompat": .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
     "NIOEmbedded": .product(name: "NIOEmbedded", package: "swift-nio"),
     "SwiftProtobuf": .product(name: "SwiftProtobuf", package: "swift-protobuf"),
     "HTTPTypes": .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -89,6 +89,7 @@ let adapters: [Target] = [
     room("EventLoops", floor: "Adapters", mayImport: ["NIOCore"]),
     .systemLibrary(name: "CLinuxFiles", path: "Sources/C/CLinuxFiles"),
     .target(name: "CPages", path: "Sources/C/CPages"),
+    room("SystemBasics", floor: "Adapters", mayImport: ["CLinuxFiles"]),
     room("WebPages", floor: "Adapters", mayImport: ["CPages", "OpenSSLTransport", "PoolModel"]),
     room("OpenSSLTransport", floor: "Adapters", mayImport: ["COpenSSL", "PoolModel", "NIOCore", "NIOTLS"]),
     room(
@@ -102,19 +103,20 @@ let adapters: [Target] = [
     room(
         "SimulatedHost", floor: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "AgentCore", "VMConfigFile", "ConsoleStreams", "NIOCore", "NIOPosix"]),
-    room("ServerEnvironment", floor: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel"]),
+    room("ServerEnvironment", floor: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics"]),
     room("PrometheusMetrics", floor: "Adapters", mayImport: ["AgentPorts", "CoreMetrics"]),
     room("UsageRecords", floor: "Adapters", mayImport: ["AgentCore", "AgentPorts", "PoolModel"]),
     room(
         "VolumeStorage", floor: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "DiskImages", "CLinuxFiles"]),
     room(
-        "DiskImages", floor: "Adapters", mayImport: ["AgentPorts", "PoolModel", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles"]),
+        "DiskImages", floor: "Adapters",
+        mayImport: ["AgentPorts", "PoolModel", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics"]),
     room(
         "XenAdapter", floor: "Adapters",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "ConsoleStreams", "CXenLight", "Logging",
-            "NIOCore", "NIOPosix",
+            "NIOCore", "NIOPosix", "SystemBasics",
         ]),
 ]
 
@@ -137,7 +139,7 @@ let services: [Target] = [
             "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
             "VMConfigFile", "CZlib", "UsageRecords", "WebPages",
             "EventLoops", "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics", "HTTPTypes",
-            "HummingbirdCore", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationCompat",
+            "HummingbirdCore", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
         ],
         // This keeps the asynchronous calls of a quick request on its event loop.
         settings: [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
@@ -146,7 +148,7 @@ let services: [Target] = [
         mayImport: [
             "AgentPorts", "PoolModel", "APIDocuments", "VMConfigFile", "OpenSSLTransport", "ConsoleStreams", "NIOCore", "NIOPosix",
             "NIOHTTP1", "NIOTLS",
-            "NIOFoundationCompat",
+            "NIOFoundationEssentialsCompat", "SystemBasics",
         ]),
     room(
         "OpenIDConnect", floor: "Services",
@@ -178,6 +180,7 @@ let executables: [Target] = [
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
+            "SystemBasics",
         ]),
         path: "Sources/Executables/ovm",
         swiftSettings: strict
@@ -202,6 +205,7 @@ let testTargets: [Target] = [
     tests(of: "ServerEnvironment", alsoImport: ["AgentPorts", "AgentCore", "PoolModel"]),
     tests(of: "PrometheusMetrics", alsoImport: ["AgentPorts", "CoreMetrics"]),
     tests(of: "UsageRecords", alsoImport: ["AgentCore", "AgentPorts", "PoolModel"]),
+    tests(of: "SystemBasics"),
     tests(of: "WebPages"),
     tests(of: "VolumeStorage", alsoImport: ["AgentPorts", "DiskImages", "PoolModel", "OpenSSLTransport"]),
     tests(of: "DiskImages", alsoImport: ["AgentPorts", "PoolModel"]),
@@ -267,7 +271,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
-        .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0"),
+        // Its default traits import Foundation, which links ICU.
+        .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         // Only its HTTP/1.1 server is used, so its settings from files and environment variables are not built.

@@ -32,10 +32,20 @@ struct LayeringTests {
         }
     }
 
+    @Test("no source imports the whole Foundation: it would add 40 MB of ICU to the program")
+    func linksNoICU() throws {
+        let forbidden = #/^[\w@ ]*\bimport (\w+ )?(Foundation(Internationalization|Networking|XML)?|NIOFoundationCompat)(\.\w+)?$/#
+
+        for source in try Self.sources("Sources") {
+            for line in source.lines where line.contains("import ") { #expect(!line.contains(forbidden), "\(source.path): \(line)") }
+        }
+    }
+
     @Test("the commands of a client speak with the pool through its query port alone: they know neither its disks nor its other networks")
     func speaksThroughTheQueryPort() throws {
         let allowed: Set<String> = [
-            "ArgumentParser", "VMConfigFile", "Foundation", "NIOCore", "NIOFoundationCompat", "NIOHTTP1", "NIOPosix", "NIOTLS",
+            "ArgumentParser", "VMConfigFile", "FoundationEssentials", "NIOCore", "NIOFoundationEssentialsCompat", "NIOHTTP1", "NIOPosix",
+            "NIOTLS", "SystemBasics",
             "OpenSSLTransport", "APIClient", "APIDocuments", "PoolModel", "UnixSignals", "Glibc", "Dispatch",
             // A console is a stream here and there alike; of the agent's ports a client knows that one alone.
             "ConsoleStreams", "AgentPorts",

@@ -1,5 +1,5 @@
 package import AgentPorts
-import Foundation
+import FoundationEssentials
 package import PoolModel
 
 /// Reads and converts disk images that came from outside, and makes ISO files for the first boot.

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// The type of hypervisor that an agent uses.
 package enum HypervisorKind: String, Codable, Hashable, Sendable {

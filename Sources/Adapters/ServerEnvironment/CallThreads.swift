@@ -1,5 +1,5 @@
-import Foundation
 import Synchronization
+import SystemBasics
 
 /// Threads for blocking calls. Their number is limited. Further calls wait in a queue, and a full queue rejects them.
 ///
@@ -27,7 +27,7 @@ package final class CallThreads: Sendable {
 
     /// Runs `job` on a thread, now or as soon as one is free.
     ///
-    /// - Returns: false if the queue is full. `job` then never runs.
+    /// - Returns: false if the queue is full, or the system refuses a thread. `job` then never runs.
     package func submit(_ job: @escaping @Sendable () -> Void) -> Bool {
         enum Way { case now, later, never }
         let way: Way = state.withLock { state in
@@ -39,21 +39,19 @@ package final class CallThreads: Sendable {
             state.waiting.append(job)
             return .later
         }
-        if way == .now { start(job) }
-        return way != .never
+        return way == .now ? start(job) : way == .later
     }
 
-    private func start(_ job: @escaping @Sendable () -> Void) {
-        let thread = Thread {
+    private func start(_ job: @escaping @Sendable () -> Void) -> Bool {
+        let isStarted = SystemThread.start(name: name, stackBytes: Self.stackBytes) {
             var next: (@Sendable () -> Void)? = job
             while let now = next {
                 now()
                 next = self.takeNext()
             }
         }
-        thread.stackSize = Self.stackBytes
-        thread.name = name
-        thread.start()
+        if !isStarted { state.withLock { $0.running -= 1 } }
+        return isStarted
     }
 
     private func takeNext() -> (@Sendable () -> Void)? {

@@ -1,4 +1,6 @@
-import Foundation
+import FoundationEssentials
+import Glibc
+import SystemBasics
 
 /// An agent's data directory, mode 0700. It contains the configuration, the database, the certificates and the lock.
 package struct DataDirectory: Hashable, Sendable {
@@ -93,20 +95,14 @@ package struct DataDirectory: Hashable, Sendable {
             unlink(draft)
             throw .system(operation: "write", path: file, code: reason)
         }
-        try synchronize((file as NSString).deletingLastPathComponent)
+        try synchronize(URL(filePath: file).deletingLastPathComponent().path)
     }
 
     /// Writes and syncs the bytes.
     ///
     /// - Returns: 0, or the error number.
     private static func writeDurably(_ bytes: [UInt8], to descriptor: Int32) -> Int32 {
-        var done = 0
-        while done < bytes.count {
-            let count = bytes[done...].withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0 && errno == EINTR { continue }
-            guard count > 0 else { return count < 0 ? errno : EIO }
-            done += count
-        }
+        do { try FileStream(descriptor).write(bytes) } catch { return error.code }
         return fsync(descriptor) == 0 ? 0 : errno
     }
 

@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 
 /// An error in this server's files or settings.
 package enum EnvironmentError: Error, Hashable, Sendable {

@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// Finds free ports below the range that the system uses for outgoing connections.
 package enum FreePorts {

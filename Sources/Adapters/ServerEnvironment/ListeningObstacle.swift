@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 
 /// The reason why this server cannot listen on an address.
 package enum ListeningObstacle: Hashable, Sendable {

@@ -1,4 +1,6 @@
-import Foundation
+import FoundationEssentials
+import Glibc
+import SystemBasics
 
 /// Detects a data directory that was restored from a copy (hazard B15). The same number is stored in the directory and beside it, and it
 /// only grows.
@@ -69,7 +71,7 @@ package struct RunCounter: Hashable, Sendable {
     private func read(_ file: String) throws(EnvironmentError) -> UInt64 {
         guard FileManager.default.fileExists(atPath: file) else { return 0 }
         let text = String(decoding: try directory.read(file, limit: Self.longestFile), as: UTF8.self)
-        guard let number = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)), number <= Self.greatest else {
+        guard let number = UInt64(text.withoutOuterSpaces), number <= Self.greatest else {
             throw .failed(
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """

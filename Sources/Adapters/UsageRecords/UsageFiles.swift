@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// The slots of one step length, in files for equal spans of time. Old files are deleted, so the space is limited.
 struct UsageFiles: Sendable {

@@ -4,7 +4,7 @@ package import PoolModel
 import PoolStateMachine
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 /// One frame between agents, without the length that comes before it.
 package enum PeerFrame: Hashable, Sendable {

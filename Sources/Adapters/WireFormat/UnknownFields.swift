@@ -1,6 +1,6 @@
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 extension Message {
     /// Whether this message, or one inside it, has a field that this agent does not know. Ignoring such a field is dangerous: this agent

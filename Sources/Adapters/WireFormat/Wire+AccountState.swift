@@ -1,7 +1,7 @@
 import PoolModel
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 // Accounts and groups in snapshots.
 

@@ -1,7 +1,7 @@
 import PoolModel
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 extension WireField {
     /// The roles by their numbers in stored data. `manager` is newer than the others.

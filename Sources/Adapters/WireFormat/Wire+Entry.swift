@@ -2,7 +2,7 @@ import PoolModel
 import RaftCore
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 extension WirePrincipal {
     init(_ principal: Principal) {

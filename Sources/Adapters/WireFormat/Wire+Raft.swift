@@ -3,7 +3,7 @@ import PoolModel
 import RaftCore
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 extension WireRaftMessage {
     init(_ message: RaftMessage) {

@@ -1,7 +1,7 @@
 import PoolModel
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 // Requests about one object, and the references to objects.
 

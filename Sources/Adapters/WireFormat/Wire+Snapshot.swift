@@ -2,7 +2,7 @@ import PoolModel
 import PoolStateMachine
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 extension WirePoolSnapshot {
     init(_ parts: PoolStateParts) {

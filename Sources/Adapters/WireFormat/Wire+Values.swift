@@ -1,7 +1,7 @@
 import PoolModel
 import SwiftProtobuf
 
-import struct Foundation.Data
+import struct FoundationEssentials.Data
 
 // Values that several messages share. Each pair converts a model to a message, and back with a check of every limit.
 

@@ -61,6 +61,9 @@ static inline int ovm_terminal_rows(int terminal) {
 /* Sets the I/O class of the calling thread: 0 is the usual one, 3 is "idle"; ioprio_set(2). Child processes inherit it. */
 static inline int ovm_set_io_class(int io_class) { return (int)syscall(SYS_ioprio_set, 1 /* IOPRIO_WHO_PROCESS */, 0, io_class << 13); }
 
+/* Names the calling thread; prctl(2). */
+static inline int ovm_name_thread(const char *name) { return (int)syscall(SYS_prctl, 15 /* PR_SET_NAME */, name, 0L, 0L, 0L); }
+
 /* A pipe that no other child process inherits; pipe2(2). */
 static inline int ovm_pipe(int ends[2]) { return (int)syscall(SYS_pipe2, ends, O_CLOEXEC); }
 

@@ -3,7 +3,6 @@ import AgentPorts
 import AgentRuntime
 import APIClient
 import ArgumentParser
-import Foundation
 import OpenSSLTransport
 import PoolSetup
 import ServerEnvironment
@@ -19,7 +18,7 @@ enum Refusal {
     }
 
     /// Prints to standard error.
-    static func print(_ sentence: String) { FileHandle.standardError.write(Data("ovm: \(sentence)\n".utf8)) }
+    static func print(_ sentence: String) { Console.complain(sentence) }
 
     /// The error's message for the operator.
     static func sentence(for error: any Error) -> String {

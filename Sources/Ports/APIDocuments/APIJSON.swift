@@ -1,4 +1,4 @@
-package import Foundation
+package import FoundationEssentials
 
 /// The JSON encoding of all documents of the query port.
 package enum APIJSON {

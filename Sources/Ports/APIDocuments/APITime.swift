@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// A time in the API's format: ISO 8601 in UTC with milliseconds, such as `2011-06-30T08:05:09.120Z`.
 package struct APITime: Hashable, Comparable, Sendable, Codable, CustomStringConvertible {

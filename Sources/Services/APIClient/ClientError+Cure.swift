@@ -1,5 +1,4 @@
 import APIDocuments
-import Foundation
 
 extension ProblemDocument {
     /// The problem's text for the command line. Each request of the API in the text becomes the command that shows the same.

@@ -1,5 +1,5 @@
 import APIDocuments
-import Foundation
+import FoundationEssentials
 package import NIOCore
 import NIOHTTP1
 package import OpenSSLTransport

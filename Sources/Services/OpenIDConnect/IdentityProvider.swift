@@ -2,7 +2,6 @@ import AgentCore
 package import APIClient
 package import AgentPorts
 import APIDocuments
-import Foundation
 package import Logging
 package import NIOCore
 import OpenSSLTransport

@@ -1,5 +1,5 @@
 import APIDocuments
-import Foundation
+import FoundationEssentials
 
 // The claims of a provider have no fixed types: an audience, for example, is a text or a list.
 extension JSONValue {

@@ -1,7 +1,7 @@
 import AgentPorts
 import APIClient
 import APIDocuments
-import Foundation
+import FoundationEssentials
 import NIOCore
 import PoolModel
 

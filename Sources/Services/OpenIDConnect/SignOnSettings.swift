@@ -1,7 +1,8 @@
 import APIClient
 import APIDocuments
 package import AgentPorts
-import Foundation
+import FoundationEssentials
+import Glibc
 import OpenSSLTransport
 import PoolModel
 

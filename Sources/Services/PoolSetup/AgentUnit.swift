@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// The agent's systemd unit on this server.
 package struct AgentUnit: Sendable {

@@ -1,7 +1,7 @@
 package import AgentPorts
 import APIClient
 import APIDocuments
-import Foundation
+import FoundationEssentials
 import OpenSSLTransport
 package import PoolModel
 import RaftCore

@@ -1,7 +1,7 @@
 package import AgentPorts
 import APIClient
 import APIDocuments
-import Foundation
+import FoundationEssentials
 package import NIOCore
 import NIOHTTP1
 import OpenSSLTransport

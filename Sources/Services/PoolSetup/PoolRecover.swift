@@ -2,7 +2,8 @@ package import AgentCore
 package import AgentPorts
 import APIClient
 import APIDocuments
-import Foundation
+import FoundationEssentials
+import Glibc
 package import NIOCore
 import NIOPosix
 import PoolModel

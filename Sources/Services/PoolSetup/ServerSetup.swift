@@ -1,6 +1,6 @@
 import APIClient
 package import APIDocuments
-import Foundation
+import FoundationEssentials
 package import OpenSSLTransport
 package import PoolModel
 package import ServerEnvironment

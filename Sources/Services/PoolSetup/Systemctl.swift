@@ -1,5 +1,3 @@
-import Foundation
-
 /// systemctl(1) on this server.
 struct Systemctl: Sendable {
     static let standardPath = "/usr/bin/systemctl"
@@ -22,11 +20,7 @@ struct Systemctl: Sendable {
     ///
     /// - Returns: nil after a success.
     func run(_ arguments: [String]) -> Failure? {
-        let process = Process()
-        process.executableURL = URL(filePath: program)
-        process.arguments = arguments
-        do { try process.run() } catch { return .notRun(program: program) }
-        process.waitUntilExit()
-        return process.terminationStatus == 0 ? nil : Failure.ended(status: process.terminationStatus)
+        guard let status = ChildProcess.run(executable: program, arguments: arguments) else { return .notRun(program: program) }
+        return status == 0 ? nil : .ended(status: status)
     }
 }

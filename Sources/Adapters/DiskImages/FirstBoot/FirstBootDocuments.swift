@@ -1,5 +1,5 @@
 import AgentPorts
-import Foundation
+import FoundationEssentials
 import Glibc
 import PoolModel
 

@@ -1,7 +1,8 @@
 import AgentPorts
-import Foundation
+import Dispatch
 import PoolModel
 import Synchronization
+import SystemBasics
 
 /// Lets `qemu-img` write the disk of one image into a draft.
 ///
@@ -55,10 +56,12 @@ final class ImageConversion: Sendable {
         let others = DispatchGroup()
         if slices.count > 1 {
             others.enter()
-            Thread.detachNewThread {
+            let isStarted = SystemThread.start(name: "ovm.convert") {
                 self.convertSlices(in: sandbox, stop)
                 others.leave()
             }
+            // Without a second thread, this one converts all slices.
+            if !isStarted { others.leave() }
         }
         convertSlices(in: sandbox, stop)
         others.wait()

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 import PoolModel
 
 /// The places in an image file that have the data of its disk. All other parts of the disk are zeros.

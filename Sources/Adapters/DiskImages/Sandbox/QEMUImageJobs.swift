@@ -1,5 +1,5 @@
 import AgentPorts
-import Foundation
+import FoundationEssentials
 import PoolModel
 
 extension Sandbox.Job {

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 import Glibc
 
 /// Disk data of a guest that Domain-0 has cached but not written yet.

@@ -1,7 +1,7 @@
 import CXenLight
-import Foundation
 import Glibc
 import Synchronization
+import SystemBasics
 
 extension XenHypervisor {
     /// Yields when a domain appears, ends or disappears. It uses two special watches of xenstored, as libxl's own events do.
@@ -30,9 +30,8 @@ private final class DomainWatch: Sendable {
     }
 
     func start() {
-        let thread = Thread { self.run() }
-        thread.name = "ovm.xen.watch"
-        thread.start()
+        // Without the thread, the agent finds the changes by polling.
+        _ = SystemThread.start(name: "ovm.xen.watch") { self.run() }
     }
 
     func stop() { isOver.withLock { $0 = true } }

@@ -5,7 +5,6 @@ import APIClient
 import APIDocuments
 import APIServer
 import DiskImages
-import Foundation
 import Logging
 import NIOCore
 import NIOPosix

@@ -1,6 +1,6 @@
 import AgentRuntime
 import ArgumentParser
-import Foundation
+import Glibc
 import Logging
 import ServerEnvironment
 import WebPages

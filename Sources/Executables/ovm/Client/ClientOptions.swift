@@ -1,7 +1,7 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
-import Foundation
+import FoundationEssentials
 
 extension OutputForm: ExpressibleByArgument {}
 extension ColourChoice: ExpressibleByArgument {}

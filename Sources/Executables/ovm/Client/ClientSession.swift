@@ -1,7 +1,8 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
-import Foundation
+import FoundationEssentials
+import Glibc
 import NIOPosix
 import OpenSSLTransport
 

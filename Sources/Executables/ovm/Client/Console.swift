@@ -1,6 +1,7 @@
 import APIClient
 import ArgumentParser
-import Foundation
+import Glibc
+import SystemBasics
 
 /// The output of a command: results go to standard output, everything else to standard error.
 struct Console: Sendable {
@@ -28,7 +29,7 @@ struct Console: Sendable {
     /// Writes to standard output.
     static func write(_ text: String) throws {
         do {
-            try FileHandle.standardOutput.write(contentsOf: Data(text.utf8))
+            try FileStream.standardOutput.write(Array(text.utf8))
         } catch {
             // The reader closed the pipe because it has read enough, as `head` does.
             throw ExitCode(1)
@@ -42,7 +43,7 @@ struct Console: Sendable {
     static func answer(to question: String) -> String? {
         guard isatty(STDIN_FILENO) == 1, isErrorTerminal else { return nil }
         note(question)
-        return readLine()?.trimmingCharacters(in: .whitespaces)
+        return readLine()?.withoutOuterSpaces
     }
 
     /// Asks for a secret, which the terminal does not show. Nil if there is no terminal to ask on.
@@ -71,7 +72,7 @@ struct Console: Sendable {
     /// Writes to standard error without a prefix.
     static func note(_ text: String) {
         do {
-            try FileHandle.standardError.write(contentsOf: Data(text.utf8))
+            try FileStream.standardError.write(Array(text.utf8))
         } catch {
             // Standard error is closed. The exit status still reports the result.
             return

@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 import UnixSignals
 
 /// Ctrl-C while a command waits for tasks. The pool continues with them.

@@ -1,5 +1,4 @@
 import APIClient
-import Foundation
 import UnixSignals
 
 /// Prints a command's output repeatedly: in place on a terminal, otherwise after a separator.

@@ -1,7 +1,7 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
-import Foundation
+import Glibc
 
 extension AsyncParsableCommand {
     /// The exit status for wrong usage. The argument parser would use 64, which shells do not use for this.
@@ -22,7 +22,7 @@ extension AsyncParsableCommand {
             } else {
                 Console.note(fullMessage(for: error) + "\n")
             }
-            Foundation.exit(wrongUsage)
+            Glibc.exit(wrongUsage)
         } catch {
             exit(withError: error)
         }

@@ -1,6 +1,6 @@
 import APIClient
 import ArgumentParser
-import Foundation
+import FoundationEssentials
 
 /// `ovm manual`
 struct ManualCommand: ParsableCommand {

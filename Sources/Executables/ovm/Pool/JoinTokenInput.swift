@@ -1,5 +1,5 @@
 import ArgumentParser
-import Foundation
+import SystemBasics
 
 /// Reads a join token that is not an argument. All users of a server can read the arguments of a process.
 enum JoinTokenInput {
@@ -13,7 +13,7 @@ enum JoinTokenInput {
         } else {
             text = try ConfigurationFile.text(file ?? "-")
         }
-        let token = text.trimmingCharacters(in: .whitespacesAndNewlines)
+        let token = text.withoutOuterSpaces
         guard !token.isEmpty else {
             Console.complain(
                 "No token was given. Run `ovm pool token create` on a server of the pool. Then repeat `ovm pool join` with that token.")

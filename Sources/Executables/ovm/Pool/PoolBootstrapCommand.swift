@@ -1,6 +1,5 @@
 import AgentPorts
 import ArgumentParser
-import Foundation
 import PoolModel
 import PoolSetup
 import RaftCore

@@ -1,6 +1,7 @@
 import APIClient
 import ArgumentParser
-import Foundation
+import FoundationEssentials
+import Glibc
 import NIOPosix
 import PoolSetup
 import UnixSignals
@@ -41,7 +42,7 @@ struct PoolDemoCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let folder = URL(filePath: dir ?? "\(NSHomeDirectory())/.cache/ovm-demo").standardizedFileURL.path
+        let folder = URL(filePath: dir ?? "\(URL.homeDirectory.path)/.cache/ovm-demo").standardizedFileURL.path
         do {
             if stop {
                 print("Stopped \(try await DemoStop.run(folder: folder)) processes.")

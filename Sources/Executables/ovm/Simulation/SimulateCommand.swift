@@ -1,5 +1,5 @@
 import ArgumentParser
-import Foundation
+import Glibc
 import SimulationKit
 
 /// `ovm simulate`
@@ -50,12 +50,11 @@ struct SimulateCommand: AsyncParsableCommand {
             print(line)
             fflush(nil)
         }
-        let processor = Double(clock() - start) / Double(CLOCKS_PER_SEC)
-        let simulated = Double(totals.simulatedNanoseconds) / 1_000_000_000
+        let tenths = Int((Double(clock() - start) * 10 / Double(CLOCKS_PER_SEC)).rounded())
+        let simulated = Int((Double(totals.simulatedNanoseconds) / 1_000_000_000).rounded())
         print(
-            String(
-                format: "%d seeds, %d events, %.0f s simulated, %.1f s of processor time: %@", totals.seeds, totals.events, simulated,
-                processor, totals.isClean ? "no violation" : "violation at seed \(totals.failingSeed ?? 0)"))
+            "\(totals.seeds) seeds, \(totals.events) events, \(simulated) s simulated, \(tenths / 10).\(tenths % 10) s of processor time: "
+                + (totals.isClean ? "no violation" : "violation at seed \(totals.failingSeed ?? 0)"))
         if let seed = totals.failingSeed {
             print(
                 """
@@ -69,7 +68,7 @@ struct SimulateCommand: AsyncParsableCommand {
 
     private func range() throws -> ClosedRange<UInt64> {
         if let seed { return seed...seed }
-        let parts = (seeds ?? "").components(separatedBy: "..").compactMap { UInt64($0) }
+        let parts = (seeds ?? "").split(separator: "..").compactMap { UInt64($0) }
         guard parts.count == 2, parts[0] <= parts[1], parts[1] - parts[0] < 10_000_000 else {
             throw ValidationError("\(seeds ?? "") is not a range of seeds. Write a range with two dots, such as 1..100.")
         }

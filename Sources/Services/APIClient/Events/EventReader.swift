@@ -1,5 +1,5 @@
 package import APIDocuments
-import Foundation
+import FoundationEssentials
 import NIOHTTP1
 
 /// Reads the pool's events without a gap, even if the connection changes.

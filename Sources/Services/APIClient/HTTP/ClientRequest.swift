@@ -1,7 +1,7 @@
 import APIDocuments
-package import Foundation
+package import FoundationEssentials
 package import NIOCore
-import NIOFoundationCompat
+import NIOFoundationEssentialsCompat
 package import NIOHTTP1
 
 /// One request to the query port.

@@ -1,5 +1,5 @@
 import APIDocuments
-import Foundation
+import FoundationEssentials
 import NIOHTTP1
 import OpenSSLTransport
 import PoolModel

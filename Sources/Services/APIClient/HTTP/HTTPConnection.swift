@@ -1,7 +1,7 @@
 import APIDocuments
-import Foundation
+import FoundationEssentials
 import NIOCore
-import NIOFoundationCompat
+import NIOFoundationEssentialsCompat
 import NIOHTTP1
 import NIOPosix
 import OpenSSLTransport

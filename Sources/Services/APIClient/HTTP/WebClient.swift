@@ -1,5 +1,5 @@
 import APIDocuments
-package import Foundation
+package import FoundationEssentials
 package import NIOCore
 import NIOHTTP1
 import OpenSSLTransport

@@ -1,7 +1,6 @@
 package import AgentPorts
 import APIDocuments
 import ConsoleStreams
-import Foundation
 import NIOHTTP1
 
 extension PoolClient {

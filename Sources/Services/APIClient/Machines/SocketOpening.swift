@@ -1,9 +1,9 @@
 import AgentPorts
 import APIDocuments
 import ConsoleStreams
-import Foundation
+import FoundationEssentials
 import NIOCore
-import NIOFoundationCompat
+import NIOFoundationEssentialsCompat
 import NIOHTTP1
 import NIOPosix
 import NIOTLS

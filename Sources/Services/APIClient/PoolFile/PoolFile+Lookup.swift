@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 extension PoolFile {
     /// The agent's default data directory.

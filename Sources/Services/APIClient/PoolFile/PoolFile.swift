@@ -1,5 +1,6 @@
 package import APIDocuments
-import Foundation
+import FoundationEssentials
+import Glibc
 import OpenSSLTransport
 import PoolModel
 

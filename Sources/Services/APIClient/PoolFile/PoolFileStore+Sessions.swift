@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 
 extension PoolFileStore {
     package var exists: Bool { FileManager.default.fileExists(atPath: path) }
@@ -25,11 +26,7 @@ extension PoolFileStore {
         try change { $0.session = nil }
         let isUseless = try !read().hasCredential && path != successor && FileManager.default.isReadableFile(atPath: successor)
         guard isUseless else { return }
-        do {
-            try FileManager.default.removeItem(atPath: path)
-        } catch {
-            throw .unwritable(path: path, cause: error.localizedDescription)
-        }
+        guard unlink(path) == 0 else { throw .unwritable(path: path, cause: String(cString: strerror(errno))) }
     }
 
     private func makeFolder() throws(PoolFileError) {

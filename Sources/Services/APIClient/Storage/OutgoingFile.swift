@@ -1,14 +1,14 @@
-import Foundation
+import Glibc
 import NIOCore
-import NIOFoundationCompat
 import OpenSSLTransport
 package import PoolModel
+import SystemBasics
 
 /// A file that is sent to the pool. It is read in pieces, and its SHA-256 is computed meanwhile, so that it is read only once.
 package actor OutgoingFile {
     package nonisolated let length: Int64
     private let path: String
-    private let handle: FileHandle
+    private let file: FileStream
     private let stream = SHA256Stream()
     /// The number of bytes at the beginning of the file that are in the digest already.
     private var hashed: Int64 = 0
@@ -25,20 +25,28 @@ package actor OutgoingFile {
     package init(path: String) throws(ClientError) {
         self.path = path
         do {
-            handle = try FileHandle(forReadingFrom: URL(filePath: path))
-            length = Int64(clamping: try handle.seekToEnd())
+            file = try FileStream(reading: path)
         } catch {
-            throw .badRequest(cause: "\(path) cannot be read: \(Self.reason(of: error)) Check its name and permissions.")
+            throw .badRequest(cause: "\(path) cannot be read: \(error.reason). Check its name and permissions.")
         }
-        var isFolder: ObjCBool = false
-        guard length > 0, !FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) || !isFolder.boolValue else {
+        var status = stat()
+        let isFolder = fstat(file.descriptor, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+        do throws(FileStream.Failure) {
+            length = isFolder ? 0 : try file.seekToEnd()
+        } catch {
+            file.close()
+            throw .badRequest(cause: "\(path) cannot be read: \(error.reason). Check its name and permissions.")
+        }
+        guard length > 0 else {
             throw .badRequest(cause: "\(path) is a folder or an empty file. Choose another file.")
         }
     }
 
+    deinit { file.close() }
+
     /// Refuses a disk image that somebody uploads as an ISO file. A machine could not boot from it.
     package func requireCDImage() throws(ClientError) {
-        guard let format = PackageMember.Format(beginningWith: Array(try read(Int(min(16, length)), at: 0))) else { return }
+        guard let format = PackageMember.Format(beginningWith: try read(Int(min(16, length)), at: 0)) else { return }
         throw .badRequest(
             cause: """
                 \(path) is a disk image (\(format.rawValue)), not an ISO file. Make a disk from it with `ovm disk import \(path)`, or a \
@@ -61,7 +69,7 @@ package actor OutgoingFile {
                 part.suffix(new).withUnsafeBytes(stream.add)
                 hashed += Int64(new)
             }
-            piece.writeData(part)
+            piece.writeBytes(part)
         }
         latest.append(piece)
         return piece
@@ -82,28 +90,18 @@ package actor OutgoingFile {
     /// The digest of the whole file; nil if the file was not read to its end.
     package var digest: SHA256Digest? { hashed == length ? stream.digest : nil }
 
-    private func read(_ count: Int, at offset: Int64) throws(ClientError) -> Data {
-        var piece = Data()
-        do {
-            try handle.seek(toOffset: UInt64(offset))
-            while piece.count < count, let more = try handle.read(upToCount: count - piece.count), !more.isEmpty {
-                piece = piece.isEmpty ? more : piece + more
-            }
+    private func read(_ count: Int, at offset: Int64) throws(ClientError) -> [UInt8] {
+        let piece: [UInt8]
+        do throws(FileStream.Failure) {
+            try file.seek(to: offset)
+            piece = try file.read(upTo: count)
         } catch {
-            throw .badRequest(cause: "\(path) cannot be read: \(Self.reason(of: error))")
+            throw .badRequest(cause: "\(path) cannot be read: \(error.reason).")
         }
         guard piece.count == count else {
             throw .badRequest(
                 cause: "\(path) shrank during the upload. Wait until no program is writing to the file, then repeat the command.")
         }
         return piece
-    }
-
-    private static func reason(of error: any Error) -> String {
-        // Foundation's own text often only repeats that the file cannot be read.
-        if let underlying = (error as NSError).userInfo[NSUnderlyingErrorKey] as? NSError, underlying.domain == NSPOSIXErrorDomain {
-            return String(cString: strerror(Int32(clamping: underlying.code))) + "."
-        }
-        return (error as NSError).localizedFailureReason ?? error.localizedDescription
     }
 }

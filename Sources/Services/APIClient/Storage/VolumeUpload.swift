@@ -1,5 +1,4 @@
 package import APIDocuments
-import Foundation
 import NIOCore
 import NIOHTTP1
 import PoolModel

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// Prints documents as JSON, indented and with sorted keys.
 package enum JSONPrinter {

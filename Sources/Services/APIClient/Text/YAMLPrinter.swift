@@ -1,5 +1,5 @@
 import APIDocuments
-package import Foundation
+package import FoundationEssentials
 
 /// Prints documents as YAML 1.2 in block style with sorted keys. YAML 1.1 parsers read the same values.
 package enum YAMLPrinter {

@@ -1,5 +1,4 @@
 import APIDocuments
-import Foundation
 import NIOConcurrencyHelpers
 import OpenSSLTransport
 import PoolModel
@@ -67,7 +66,12 @@ actor PasswordDesk {
     }
 
     /// Systems write a letter with an accent as one character or as two. Both must give the same hash.
-    private static func bytes(of password: String) -> [UInt8] { Array(password.precomposedStringWithCanonicalMapping.utf8) }
+    private static func bytes(of password: String) -> [UInt8] {
+        var bytes: [UInt8] = []
+        // The standard library has no other name for Unicode's form NFC, and Foundation's function would link ICU.
+        password._withNFCCodeUnits { bytes.append($0) }
+        return bytes
+    }
 }
 
 extension PasswordRecord {

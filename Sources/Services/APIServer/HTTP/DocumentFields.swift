@@ -1,5 +1,5 @@
 import APIDocuments
-import Foundation
+import FoundationEssentials
 
 /// The fields of a document as text. The name of a nested field has dots. With these fields, objects can be compared by exactly the values
 /// that the query port shows.

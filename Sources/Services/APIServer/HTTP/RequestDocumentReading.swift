@@ -1,5 +1,5 @@
 import APIDocuments
-import Foundation
+import FoundationEssentials
 
 /// Reads the JSON of a request. An unknown key is an error, because otherwise a typing error would be ignored.
 enum RequestDocumentReading {

@@ -1,7 +1,7 @@
 import AgentCore
 import AgentPorts
 package import APIDocuments
-import Foundation
+import FoundationEssentials
 import PoolModel
 import PoolStateMachine
 import UsageRecords

@@ -33,6 +33,26 @@ package struct ChildProcess: Hashable, Sendable {
         return ChildProcess(pid: pid)
     }
 
+    /// Runs another program to its end, with the environment and the standard input and outputs of this process. The program has its own
+    /// process group, so Ctrl-C does not interrupt it.
+    ///
+    /// - Returns: the exit status, or the number of the signal that ended the program. Nil if it cannot be run.
+    static func run(executable: String, arguments: [String]) -> Int32? {
+        var attributes = posix_spawnattr_t()
+        posix_spawnattr_init(&attributes)
+        defer { posix_spawnattr_destroy(&attributes) }
+        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP))
+        var words = copies([executable] + arguments)
+        defer { words.forEach { free($0) } }
+        keepOwnFiles()
+        var pid: pid_t = 0
+        guard posix_spawn(&pid, executable, nil, &attributes, &words, environ) == 0 else { return nil }
+        var status: Int32 = 0
+        while waitpid(pid, &status, 0) < 0 { guard errno == EINTR else { return nil } }
+        // The macros of waitpid(2): the low seven bits are the signal, the next byte is the exit status.
+        return status & 0x7F == 0 ? status >> 8 & 0xFF : status & 0x7F
+    }
+
     /// Closes this process's open files in its children. Otherwise a program that waits for the end of a pipe to this process would also
     /// wait for the children, which live longer.
     private static func keepOwnFiles() {

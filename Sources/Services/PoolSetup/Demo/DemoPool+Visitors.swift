@@ -1,6 +1,5 @@
 import APIClient
 import APIDocuments
-import Foundation
 import NIOHTTP1
 import OpenSSLTransport
 

@@ -1,7 +1,8 @@
 package import AgentPorts
 import APIClient
 import APIDocuments
-import Foundation
+import FoundationEssentials
+import Glibc
 package import NIOCore
 import NIOHTTP1
 import OpenSSLTransport

@@ -1,5 +1,5 @@
 import APIDocuments
-import Foundation
+import FoundationEssentials
 import ServerEnvironment
 
 /// One server of the demonstration: its agent and its simulated host.
@@ -41,7 +41,7 @@ struct DemoServer: Sendable {
 
     /// Encodes a text as JSON.
     private static func quoted(_ text: String) -> String {
-        "\"" + text.replacingOccurrences(of: "\\", with: "\\\\").replacingOccurrences(of: "\"", with: "\\\"") + "\""
+        "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
     }
 
     mutating func startAgent(_ executable: String) throws(EnvironmentError) {

@@ -1,6 +1,7 @@
 import APIDocuments
 import Dispatch
-import Foundation
+import FoundationEssentials
+import Glibc
 import ServerEnvironment
 
 /// Stops a demonstration that was left running.

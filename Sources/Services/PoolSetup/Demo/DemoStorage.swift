@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// The folder with the disks of a demonstration: `storage` in its own folder.
 ///

@@ -1,6 +1,7 @@
 import APIClient
 import APIDocuments
-import Foundation
+import FoundationEssentials
+import Glibc
 import NIOHTTP1
 import PoolModel
 import ServerEnvironment
@@ -187,7 +188,7 @@ extension DemoPool {
         let machines = try await get(MachineListDocument.self, "/v1/vms").machines
         for machine in machines {
             say(
-                "  \(machine.name.padding(toLength: 16, withPad: " ", startingAt: 0)) \(machine.status) on \(machine.server ?? "no server")"
+                "  \((machine.name + String(repeating: " ", count: 16)).prefix(16)) \(machine.status) on \(machine.server ?? "no server")"
             )
         }
         guard machines.allSatisfy({ $0.status == "Running" }) else {

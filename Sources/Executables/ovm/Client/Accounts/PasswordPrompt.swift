@@ -1,6 +1,6 @@
 import APIDocuments
 import ArgumentParser
-import Foundation
+import Glibc
 
 /// Reads passwords: from the terminal without showing them, or else from the lines of standard input. They are never arguments, because
 /// everybody on a computer can see those.

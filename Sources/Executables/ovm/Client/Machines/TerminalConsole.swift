@@ -1,6 +1,8 @@
 import AgentPorts
 import ArgumentParser
-import Foundation
+import Dispatch
+import Glibc
+import SystemBasics
 
 /// Standard input and output as one end of a console connection.
 final class TerminalConsole: ConsoleStream {
@@ -47,16 +49,21 @@ final class TerminalConsole: ConsoleStream {
         // The first permit is signalled, not given as the initial value: a semaphore that is freed while its value is below the initial one
         // crashes the process.
         demand.signal()
-        Thread.detachNewThread {
+        let isStarted = SystemThread.start(name: "ovm.console") {
             while true {
                 demand.wait()
                 var bytes = [UInt8](repeating: 0, count: Self.pieceBytes)
-                let count = Foundation.read(STDIN_FILENO, &bytes, bytes.count)
+                let count = Glibc.read(STDIN_FILENO, &bytes, bytes.count)
                 if count < 0, errno == EINTR { continue }
                 // The end of a terminal's input ends the console. The end of a pipe or file does not.
                 guard count > 0 else { return isInteractive ? typed.finish() : () }
                 typed.yield(Array(bytes[..<count]))
             }
+        }
+        guard isStarted else {
+            leaveRawMode()
+            Console.complain("The system refuses another thread. End some programs, then try again.")
+            throw ExitCode(1)
         }
     }
 
@@ -90,13 +97,7 @@ final class TerminalConsole: ConsoleStream {
     func close(_ cause: ConsoleFailure?) { typed.finish() }
 
     private static func writeAll(_ bytes: [UInt8]) -> Bool {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Foundation.write(STDOUT_FILENO, $0.baseAddress, $0.count) }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { return false }
-            rest = rest.dropFirst(count)
-        }
+        do { try FileStream.standardOutput.write(bytes) } catch { return false }
         return true
     }
 }

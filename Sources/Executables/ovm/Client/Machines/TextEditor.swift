@@ -1,5 +1,7 @@
 import ArgumentParser
-import Foundation
+import FoundationEssentials
+import Glibc
+import SystemBasics
 
 /// The operator's text editor, and the file that it works on.
 struct TextEditor {
@@ -28,12 +30,11 @@ struct TextEditor {
             throw ExitCode(1)
         }
         let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        defer { close(descriptor) }
         do {
-            let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
-            try file.write(contentsOf: Data(text.utf8))
-            try file.close()
+            try FileStream(descriptor).write(Array(text.utf8))
         } catch {
-            Console.complain("Cannot write \(path): \(error.localizedDescription) Free some space, or set TMPDIR to another folder.")
+            Console.complain("Cannot write \(path): \(error.reason). Free some space, or set TMPDIR to another folder.")
             throw ExitCode(1)
         }
         return path
@@ -46,8 +47,7 @@ struct TextEditor {
 
     /// Opens the file in the editor, and waits until the editor ends.
     ///
-    /// The editor stays in the process group of this program. Foundation's `Process` would give it another one, and the terminal would stop
-    /// it.
+    /// The editor stays in the process group of this program. In another group, the terminal would stop it.
     ///
     /// - Returns: whether the editor ended without an error.
     func edit(_ path: String) -> Bool {

@@ -1,6 +1,7 @@
 import APIClient
 import ArgumentParser
-import Foundation
+import FoundationEssentials
+import SystemBasics
 import VMConfigFile
 
 /// `ovm vm config`
@@ -118,14 +119,12 @@ enum ConfigurationFile {
     ///
     /// - Throws: `ExitCode(1)`, with the reason on standard error.
     static func read(_ path: String) throws -> [UInt8] {
-        do {
-            let handle = path == "-" ? .standardInput : try FileHandle(forReadingFrom: URL(filePath: path))
-            var bytes: [UInt8] = []
-            while bytes.count <= byteLimit, let more = try handle.read(upToCount: 65_536), !more.isEmpty { bytes += more }
-            return bytes
+        do throws(FileStream.Failure) {
+            let file = path == "-" ? .standardInput : try FileStream(reading: path)
+            defer { if path != "-" { file.close() } }
+            return try file.read(upTo: byteLimit + 1)
         } catch {
-            let cause = (error as NSError).localizedFailureReason ?? error.localizedDescription
-            Console.complain("\(path) cannot be read: \(cause)")
+            Console.complain("\(path) cannot be read: \(error.reason).")
             throw ExitCode(1)
         }
     }

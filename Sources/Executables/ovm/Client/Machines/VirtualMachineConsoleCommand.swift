@@ -3,7 +3,7 @@ import APIClient
 import APIDocuments
 import ArgumentParser
 import ConsoleStreams
-import Foundation
+import Glibc
 import NIOCore
 import NIOPosix
 import UnixSignals

@@ -1,7 +1,7 @@
 import APIClient
 import APIDocuments
 import ArgumentParser
-import Foundation
+import FoundationEssentials
 import PoolModel
 
 /// `ovm vm edit`
