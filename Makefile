@@ -73,11 +73,20 @@ test-storage: release ## Test the storage on a real LVM thin pool, on NFS 4.2 an
 	Tests/XenLab/storage.sh $(OVM)
 	Tests/XenLab/san.sh $(OVM)
 
-demo: release ## Run a pool of real agents on this machine, until Ctrl-C
-	$(OVM) pool demo --dir "$(DEMO_DIR)"
+.PHONY: demo-build
+# The demo has the build of `make test`, so each of them saves the other one time.
+demo-build:
+	@if [ -x .build/debug/ovm ]; then echo "ovm is built already. The demo takes less than a minute, or some minutes if the sources changed."; \
+	  else echo "The first build takes about 8 minutes on two cores, and twice as long on slow ones. The demo then takes less than a minute."; fi
+	@Deploy/install-packages.sh program
+	@$(MAKE) --no-print-directory --assume-old=deps pages-if-possible
+	swift build --product ovm $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
-demo-once: release ## Run the steps of the demo once; exit status 0 if all succeed
-	$(OVM) pool demo --dir "$(DEMO_DIR)" --once
+demo: demo-build ## Run a pool of real agents on this machine, until Ctrl-C
+	.build/debug/ovm pool demo --dir "$(DEMO_DIR)"
+
+demo-once: demo-build ## Run the steps of the demo once; exit status 0 if all succeed
+	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --once
 
 bench: release ## Measure writes, reads, 50 failovers, the delay that hostile clients cause, the storage and the web UI, with three agents
 	Deploy/install-packages.sh benchmarks

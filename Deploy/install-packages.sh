@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
-# install-packages.sh [build|pages|laboratory|benchmarks|peers|python|browser]: installs the Debian packages of that purpose that are missing.
-# Without root it names the command that installs them, and fails.
+# install-packages.sh [build|program|pages|laboratory|benchmarks|peers|python|browser]: installs the Debian packages of that purpose that
+# are missing. Without root it names the command that installs them, and fails.
 set -euo pipefail
 
 purpose=${1:-build}
+# What the compiler needs. libxen-dev has the headers of libxl.
+program=(libssl-dev libsqlite3-dev zlib1g-dev libxen-dev pkg-config)
 case $purpose in
-  # openssl is the program: a test checks our certificates with it. libxen-dev has the headers of libxl. The tests of the storage download
-  # with curl, and make small XFS file systems. The last three are for the import of disk images; servers need them, too.
-  build) packages=(libssl-dev libsqlite3-dev zlib1g-dev libxen-dev openssl pkg-config curl xfsprogs qemu-utils bubblewrap xorriso) ;;
+  program) packages=("${program[@]}") ;;
+  # openssl is the program: a test checks our certificates with it. The tests of the storage download with curl, and make small XFS file
+  # systems. The last three are for the import of disk images; servers need them, too.
+  build) packages=("${program[@]}" openssl curl xfsprogs qemu-utils bubblewrap xorriso) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   pages) packages=(python3-pip) ;;
   # For Tests/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
@@ -21,7 +24,7 @@ case $purpose in
   # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv) ;;
   *)
-    echo "There is no purpose '$purpose'. Run: Deploy/install-packages.sh [build|pages|laboratory|benchmarks|peers|python|browser]" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program pages laboratory benchmarks peers python browser" >&2
     exit 2
     ;;
 esac
@@ -45,7 +48,7 @@ if command -v dpkg-query >/dev/null; then
 elif [ "$purpose" = laboratory ]; then
   echo "This is not a Debian system. The laboratory takes Xen and its kernel from Debian packages: run it on Debian 12." >&2
   exit 1
-elif [ "$purpose" = build ] && ! { pkg-config --exists openssl sqlite3 && command -v openssl >/dev/null; } 2>/dev/null; then
+elif [[ $purpose =~ ^(build|program)$ ]] && ! { pkg-config --exists openssl sqlite3 && command -v openssl >/dev/null; } 2>/dev/null; then
   if command -v dnf >/dev/null; then
     advice="Run: sudo dnf install openssl-devel sqlite-devel zlib-devel openssl pkgconf-pkg-config"
   elif command -v zypper >/dev/null; then
@@ -57,7 +60,7 @@ elif [ "$purpose" = build ] && ! { pkg-config --exists openssl sqlite3 && comman
   exit 1
 fi
 
-if [ "$purpose" = build ] && ! command -v swift >/dev/null; then
+if [[ $purpose =~ ^(build|program)$ ]] && ! command -v swift >/dev/null; then
   echo "Swift is missing. Install Swift 6.3 from https://swift.org/install/linux, then try again." >&2
   exit 1
 fi

@@ -17,7 +17,7 @@ struct TourTests {
         #expect(commands.count { $0.hasPrefix("ovm ") } > 15)
         // The reader's home, and the folder of the repository with the program that `make demo` has built.
         let demonstration = "\(scene.folder)/.cache/ovm-demo"
-        let build = "\(scene.folder)/.build/release"
+        let build = "\(scene.folder)/.build/debug"
         try FileManager.default.createDirectory(atPath: "\(scene.folder)/.cache", withIntermediateDirectories: false)
         try FileManager.default.createDirectory(atPath: build, withIntermediateDirectories: true)
         try FileManager.default.createSymbolicLink(atPath: "\(build)/ovm", withDestinationPath: try ProgramScene.executable)
