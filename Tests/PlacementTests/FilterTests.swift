@@ -140,6 +140,35 @@ struct FilterTests {
         #expect(try reached(nil) == ["alpha"])
     }
 
+    @Test("a machine resumes or migrates only on the same release of Xen or a newer one, also if no target is named")
+    func refusesOlderXen() throws {
+        func server(_ number: UInt64, _ name: String, _ version: String) throws -> PlacementCandidate {
+            let plain = PlacementScene.facts(roots: [StorageRoot(path: "/OVS", isShared: true, capacity: Mebibytes(100))])
+            return try PlacementScene.server(
+                number, name,
+                facts: ServerFacts(
+                    totalMemory: plain.totalMemory, reservedMemory: plain.reservedMemory, processors: plain.processors, cards: plain.cards,
+                    bridges: plain.bridges, storageRoots: plain.storageRoots, domainTypes: plain.domainTypes, hypervisor: version))
+        }
+        let servers = [try server(1, "alpha", "4.20.4-pre"), try server(2, "beta", "4.17.7"), try server(3, "gamma", "4.20.1")]
+        func decide(image: ImagePlace? = nil, move: MovePlace? = nil) -> PlacementDecision {
+            PlacementPlanner.decide(
+                PlacementQuestion(
+                    requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4, image: image,
+                    move: move))
+        }
+        let (alpha, name) = (ServerID(1), servers[0].name)
+
+        let resume = decide(image: ImagePlace(server: alpha, name: name, root: "/OVS", hypervisor: "4.20.4-pre"))
+        let migration = decide(move: MovePlace(server: alpha, name: name, facts: try #require(servers[0].facts)))
+
+        for decision in [resume, migration] {
+            let finding = decision.verdicts.first { $0.server == ServerID(2) }?.finding
+            #expect(finding == .refused(.hypervisorOlder("4.17.7", from: name, "4.20.4-pre")))
+        }
+        #expect(migration.chosen == ServerID(3))
+    }
+
     @Test("the advice fits the obstacle: absent servers, or storage that has the image and is not mounted")
     func advises() throws {
         let web = try #require(VirtualMachineName("web"))

@@ -120,6 +120,8 @@ extension PlacementRefusal {
             return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
         case .processorDiffers where isSuspended:
             return "Add a server that has compatible CPUs. \(discard)"
+        case .hypervisorOlder where isSuspended:
+            return "Upgrade Xen on a server that can reach the image. \(discard)"
         case .processorDiffers, .hypervisorOlder:
             return
                 """

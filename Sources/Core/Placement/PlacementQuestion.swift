@@ -136,9 +136,7 @@ package struct MovePlace: Hashable, Sendable {
     /// Returns the reason why a machine that runs here cannot migrate to a candidate. Nil if no reason is known.
     func refusal(of candidate: ServerID, _ other: ServerFacts, _ question: PlacementQuestion) -> PlacementRefusal? {
         guard candidate != server else { return .runsThere }
-        if let here = Self.version(facts.hypervisor), let there = Self.version(other.hypervisor), there < here {
-            return .hypervisorOlder(other.hypervisor, from: name, facts.hypervisor)
-        }
+        if let refusal = other.refusalOfGuest(fromXen: facts.hypervisor, on: name) { return refusal }
         // A running guest keeps using the CPU features that it found at boot.
         if let processor = facts.processor, let others = other.processor, let gap = processor.gap(to: others) {
             return .processorDiffers(gap, from: name)
@@ -151,8 +149,16 @@ package struct MovePlace: Hashable, Sendable {
         }
         return nil
     }
+}
 
-    /// Returns the first two numbers of a version, such as those of `4.17.5`. Nil if there are none.
+extension ServerFacts {
+    /// Refuses the memory of a guest that ran on a newer release of Xen. Xen reads only what its own or an older release has written.
+    fileprivate func refusalOfGuest(fromXen source: String, on server: ServerName) -> PlacementRefusal? {
+        guard let here = Self.version(hypervisor), let there = Self.version(source), here < there else { return nil }
+        return .hypervisorOlder(hypervisor, from: server, source)
+    }
+
+    /// Returns the first two numbers of a version, such as those of `4.20.4`. Nil if there are none.
     private static func version(_ text: String) -> (Int, Int)? {
         let parts = text.split(separator: ".", maxSplits: 2)
         guard parts.count >= 2, let major = Int(parts[0]), let minor = Int(parts[1].prefix { $0.isNumber }) else { return nil }
@@ -169,18 +175,22 @@ package struct ImagePlace: Hashable, Sendable {
     package let root: String?
     /// The CPUs on which the guest ran. Nil if they are unknown.
     package let processor: ProcessorFacts?
+    /// The version of Xen that this server has now. The image is from this version or an older one. Nil if it is unknown.
+    package let hypervisor: String?
 
-    package init(server: ServerID, name: ServerName, root: String?, processor: ProcessorFacts? = nil) {
+    package init(server: ServerID, name: ServerName, root: String?, processor: ProcessorFacts? = nil, hypervisor: String? = nil) {
         self.server = server
         self.name = name
         self.root = root
         self.processor = processor
+        self.hypervisor = hypervisor
     }
 
     /// Returns the reason why a server cannot resume the machine from this image. Nil if no reason is known.
     func refusal(of candidate: ServerID, _ facts: ServerFacts) -> PlacementRefusal? {
         guard candidate != server else { return root == nil || isReached(facts) ? nil : .imageNotReached(self) }
         guard isReached(facts) else { return .imageNotReached(self) }
+        if let hypervisor, let refusal = facts.refusalOfGuest(fromXen: hypervisor, on: name) { return refusal }
         // A resumed guest keeps using the CPU features that it found at boot.
         guard let processor, let other = facts.processor, let gap = processor.gap(to: other) else { return nil }
         return .processorDiffers(gap, from: name)

@@ -163,7 +163,9 @@ extension PoolState {
     /// The place of a suspended machine's image, from which Placement derives the servers that can resume it.
     func imagePlace(of machine: VirtualMachine) -> ImagePlace? {
         guard case .suspended(let image) = machine.phase, let server = servers[image.server] else { return nil }
-        return ImagePlace(server: image.server, name: server.name, root: image.root, processor: server.facts?.processor)
+        return ImagePlace(
+            server: image.server, name: server.name, root: image.root, processor: server.facts?.processor,
+            hypervisor: server.facts?.hypervisor)
     }
 
     // MARK: Size
