@@ -32,7 +32,7 @@ struct PoolClientTests {
 
             #expect(ended.status == "done")
             #expect(looks.withLockedValue { $0 } == ["waiting", "running", "done"])
-            #expect(server.heard.map(\.path) == ["/v1/vms/web01/start"] + Array(repeating: "/v1/tasks/7", count: 3))
+            #expect(server.heard.map(\.path) == ["/v1/vms/web01/start"] + Array(repeating: "/v1/tasks/7?wait=true", count: 3))
             #expect(server.heard.first?.headers.first(name: APIHeader.reason) == "because")
         }
     }

@@ -292,7 +292,7 @@ extension PoolAPI {
         Route("GET", "/v1/tasks", "listTasks", query: list + ["at"]) { service, request throws(APIRefusal) in
             try await service.listTasks(request)
         },
-        Route("GET", "/v1/tasks/{id}", "showTask", query: read, isQuick: true) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/tasks/{id}", "showTask", query: read + ["wait"], isQuick: true) { service, request throws(APIRefusal) in
             try await service.showTask(request)
         },
         Route("DELETE", "/v1/tasks/{id}", "cancelTask") { service, request throws(APIRefusal) in try await service.cancelTask(request) },

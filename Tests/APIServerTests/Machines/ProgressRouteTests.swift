@@ -27,6 +27,24 @@ struct ProgressRouteTests {
         #expect(begun.task.progress == nil)
     }
 
+    @Test("a request with `wait` answers with the end of the task, or with the running task after its time limit")
+    func waits() async throws {
+        let scene = try await Scene()
+        _ = try await scene.createMachine()
+        let begun: TaskBegunDocument = try await scene.send("POST", "/v1/vms/web01/start").document()
+        let path = "/v1/tasks/\(begun.task.id)"
+
+        let start = ContinuousClock.now
+        let open: TaskDocument = try await scene.send("GET", path + "?wait=true").document()
+        let waited = ContinuousClock.now - start
+        _ = try await scene.send("DELETE", path)
+        let ended: TaskDocument = try await scene.send("GET", path + "?wait=true").document()
+
+        #expect(!open.hasEnded && waited >= .seconds(1) && ended.hasEnded)
+        #expect(try await scene.send("GET", "/v1/tasks/999?wait=true").status == 404)
+        #expect(try await scene.send("GET", path + "?wait=soon").status == 400)
+    }
+
     @Test("a task whose server went silent waits for it, whatever was reported before; the pool shows the next step")
     func showsSilentServer() async throws {
         let scene = try await Scene()

@@ -23,7 +23,8 @@ package actor FailoverClient {
     package private(set) var hasWritten = false
     /// The server that answered last.
     private var lastGood: NetworkAddress?
-    private var idle: [NetworkAddress: HTTPConnection] = [:]
+    /// The open connections without a request. A server never has more of them than it had requests at the same time.
+    private var idle: [NetworkAddress: [HTTPConnection]] = [:]
     /// The server whose state this client reads while there is no Server Pool Master; nil if there is one.
     var olderSource: NetworkAddress?
 
@@ -128,7 +129,7 @@ package actor FailoverClient {
         let head = requestHead(request, address)
         let connection = try await connection(to: address)
         let (answer, body) = try await connection.exchange(head, body: request.body, limits: limits)
-        if await connection.isReusable() { idle[address] = connection }
+        if await connection.isReusable() { idle[address, default: []].append(connection) }
         return ClientResponse(status: Int(answer.status.code), headers: answer.headers, body: body)
     }
 
@@ -144,7 +145,9 @@ package actor FailoverClient {
 
     /// Returns an open connection, or a new one. An open connection is removed from `idle`, so that no other request uses it.
     private func connection(to address: NetworkAddress) async throws(AttemptFailure) -> HTTPConnection {
-        if let kept = idle.removeValue(forKey: address), await kept.isReusable() { return kept }
+        while let kept = idle[address]?.popLast() {
+            if await kept.isReusable() { return kept }
+        }
         return try await HTTPConnection.open(address, tls: context(for: address), limits: limits, group: group)
     }
 

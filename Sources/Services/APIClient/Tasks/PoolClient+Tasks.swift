@@ -2,8 +2,8 @@ package import APIDocuments
 import NIOHTTP1
 
 extension PoolClient {
-    private static let firstPause = Duration.milliseconds(50)
-    private static let longestPause = Duration.seconds(1)
+    /// The pause between two requests for a task. The server holds each request, so this only matters if it answers at once.
+    private static let pause = Duration.milliseconds(20)
 
     /// The newest 1,000 tasks, the oldest first.
     package func tasks() async throws(ClientError) -> TaskListDocument { try await readAll(TaskListDocument.self, "/v1/tasks") }
@@ -34,18 +34,15 @@ extension PoolClient {
     package func waitForTask(
         _ id: UInt64, progress: (TaskDocument) -> Void = { _ in }
     ) async throws(ClientError) -> TaskDocument {
-        var pause = Self.firstPause
         while true {
-            let task = try await task(id)
+            let task = try await read(TaskDocument.self, "/v1/tasks/\(id)?wait=true")
             progress(task)
             if task.hasEnded { return task }
             do {
-                try await Task.sleep(for: pause)
+                try await Task.sleep(for: Self.pause)
             } catch {
                 throw .cancelled
             }
-            // A start usually takes a moment, but sometimes minutes. The first requests are frequent, the later ones are not.
-            pause = min(pause * 3 / 2, Self.longestPause)
         }
     }
 }

@@ -140,6 +140,8 @@ package enum APILimits {
     package static let eventStreamPulse = Duration.seconds(15)
     /// Shorter answers are never compressed. They fit into a few packets anyway.
     static let compressedBytes = 4_096
+    /// The longest time that `GET /v1/tasks/{id}?wait=true` waits for the end of the task. After it, the client gets the newest progress.
+    static let taskWait = Duration.seconds(1)
     /// The time in which the changes for one message of `GET /v1/watch` are collected.
     static let watchBatch = Duration.milliseconds(75)
     /// The pause between two looks at facts that are in no log entry, such as the loss of the master.

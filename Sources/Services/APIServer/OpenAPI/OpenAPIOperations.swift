@@ -256,7 +256,9 @@ extension OpenAPIDocument {
             ], problems: [.gone]
         ).streaming("text/event-stream"),
         .list("/v1/tasks", "listTasks", "TaskList", "The newest 1,000 tasks.", hasHistory: true),
-        .read("/v1/tasks/{id}", "showTask", "Task", "One task.", problems: [.notFound]),
+        .read(
+            "/v1/tasks/{id}", "showTask", "Task", "One task.",
+            query: [("wait", "true answers when the task has ended, or after one second")], problems: [.notFound]),
         .write("DELETE", "/v1/tasks/{id}", "cancelTask", "Cancels a task that has not ended.", success: (200, "Task")),
     ]
 }

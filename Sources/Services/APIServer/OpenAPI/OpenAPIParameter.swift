@@ -93,7 +93,7 @@ struct OpenAPIParameter: Sendable {
         "at": .whole(1...Int.max), "base": .whole(1...Int.max), "from": .whole(1...Int.max), "to": .whole(1...Int.max),
         "consistency": .form(.word("linearizable", "stale")), "dryRun": .form(.word("false", "true")),
         "force": .form(.word("false", "true")), "disks": .form(.word("false", "true")), "repository": .form(.repositoryName),
-        "vm": .form(.machineName),
+        "vm": .form(.machineName), "wait": .form(.word("false", "true")),
         "limit": .whole(1...APILimits.listElements),
         "last": .whole(1...APILimits.eventsAtOnce), "server": .form(.serverName),
         "tag": .form(.selectingTag), "object": .form(.eventObject), "principal": .form(.eventPrincipal), "kind": .form(.eventKinds),

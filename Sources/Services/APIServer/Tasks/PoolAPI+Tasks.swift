@@ -20,12 +20,36 @@ extension PoolAPI {
 
     func showTask(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let consistency = try Self.consistency(of: request)
+        if try Self.isSet("wait", request) { await awaitEnd(ofTaskIn: request) }
         let read = try await look(request, consistency) { state, _ throws(APIRefusal) in
             [TaskDocument(try state.task(atPath: request.parameter("id")), state)]
         }
         var tasks = read.document
         await addProgress(to: &tasks)
         return reply(tasks[0], read, consistency)
+    }
+
+    /// Returns when this server's state shows the end of the task, or after `APILimits.taskWait`. An error ends the wait too, because the
+    /// following read reports it.
+    private func awaitEnd(ofTaskIn request: APIRequest) async {
+        let id = request.parameter("id")
+        let indexes = pool.appliedIndexes()
+        @Sendable func isOpen() async -> Bool {
+            do {
+                return try await lookAgain(request) { state, _ throws(APIRefusal) in try state.task(atPath: id).endedAt == nil }
+            } catch {
+                return false
+            }
+        }
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask {
+                var applied = indexes.makeAsyncIterator()
+                while await isOpen(), await applied.next() != nil {}
+            }
+            group.addTask { do { try await Task.sleep(for: APILimits.taskWait) } catch {} }
+            await group.next()
+            group.cancelAll()
+        }
     }
 
     /// Adds the progress of running tasks, as the master knows it. If all tasks have ended, the master is not asked.
