@@ -15,6 +15,9 @@ extension AgentConfiguration {
             settings.raft.heartbeatInterval = .milliseconds(timing.heartbeatMilliseconds)
             settings.raft.electionTimeoutLeast = .milliseconds(timing.electionMilliseconds)
             settings.raft.electionTimeoutMost = .milliseconds(timing.electionMilliseconds * 2)
+            // With longer times, a server would otherwise count as unreachable between two heartbeats.
+            settings.unreachableAfter = max(settings.unreachableAfter, settings.raft.electionTimeoutMost * 2)
+            settings.raft.diskStall = max(settings.raft.diskStall, settings.raft.electionTimeoutMost)
         }
         return settings
     }
