@@ -14,6 +14,15 @@ let strict: [SwiftSetting] = [
 let fast: [SwiftSetting] =
     Context.environment["OVM_DEBUG_CORE"] == nil ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : []
 
+/// `OVM_XEN_HEADERS=FOLDER` builds for the Xen of another Debian release. The folder has the `usr/include` of its unpacked libxen-dev.
+/// Only the modules that see Xen's headers get this setting, so only they are compiled again.
+let xenHeaders: [SwiftSetting] =
+    Context.environment["OVM_XEN_HEADERS"].flatMap { folder in
+        // The compiler would skip a wrong folder silently, so shim.h gets the whole path of one header.
+        folder.isEmpty
+            ? nil : [.unsafeFlags(["-Xcc", "-I\(folder)/usr/include", "-Xcc", "-DOVM_LIBXL_H=\"\(folder)/usr/include/libxl.h\""])]
+    } ?? []
+
 /// The products of other packages, by the names that modules use.
 let products: [String: Target.Dependency] = [
     "DequeModule": .product(name: "DequeModule", package: "swift-collections"),
@@ -57,10 +66,10 @@ func room(
 }
 
 /// The tests of one module. `alsoImport` lists further modules and products that the tests use.
-func tests(of name: String, alsoImport: [String] = [], exclude: [String] = []) -> Target {
+func tests(of name: String, alsoImport: [String] = [], exclude: [String] = [], settings: [SwiftSetting] = []) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: dependencies([name] + alsoImport), path: "Tests/\(name)Tests", exclude: exclude,
-        swiftSettings: strict)
+        swiftSettings: strict + settings)
 }
 
 let core: [Target] = [
@@ -117,7 +126,7 @@ let adapters: [Target] = [
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "ConsoleStreams", "CXenLight", "Logging",
             "NIOCore", "NIOPosix", "SystemBasics",
-        ]),
+        ], settings: xenHeaders),
 ]
 
 let services: [Target] = [
@@ -183,7 +192,7 @@ let executables: [Target] = [
             "SystemBasics",
         ]),
         path: "Sources/Executables/ovm",
-        swiftSettings: strict
+        swiftSettings: strict + xenHeaders
     )
 ]
 
@@ -211,7 +220,7 @@ let testTargets: [Target] = [
     tests(of: "DiskImages", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(
         of: "XenAdapter",
-        alsoImport: ["AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment"]),
+        alsoImport: ["AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment"], settings: xenHeaders),
     tests(
         of: "AgentRuntime",
         alsoImport: [

@@ -20,6 +20,14 @@ struct HostAccessTests {
         #expect(try Samples.read(sample).settings.hostSettings == expected)
     }
 
+    @Test(
+        "users may boot Debian's images of GRUB, and no other file of that folder",
+        arguments: [("grub-x86_64-xen.bin", []), ("grub-i386-xen_pvh.bin", []), ("../../../etc/shadow", ["kernel"])] as [(String, [String])]
+    )
+    func allowsGrub(_ file: String, _ expected: [String]) throws {
+        #expect(try configuration("kernel = '/usr/lib/grub-xen/\(file)'").settings.hostSettings == expected)
+    }
+
     @Test("the settings of one device are those of its element")
     func readsDevices() throws {
         let settings = try configuration(

@@ -61,15 +61,13 @@ struct PlanTests {
         #expect(error?.cause == "The setting `cpus` in the vm.cfg lists none of the server's CPUs (0 to 3).")
     }
 
-    @Test("a paravirtualized machine needs a kernel, a bootloader or pvgrub")
+    @Test("a paravirtualized machine without a disk needs a kernel")
     func refusesNothingToBoot() throws {
         let nothing = try Scene.specification("name = 't'", type: .pvh)
-        let firmware = try Scene.specification("name = 't'; firmware = 'pvgrub64'", type: .pv)
 
         let error = #expect(throws: XenRefusal.self) { try XenDomainPlan(nothing) }
 
         #expect(error?.message.hasPrefix("A pvh machine needs a kernel. Set `kernel`") == true)
-        #expect(try XenDomainPlan(firmware).boot.kernel == "/usr/lib/xen-4.17/boot/pvgrub64.bin")
     }
 
     @Test("the name of an incoming migration is refused, because its console log belongs to another machine")
@@ -139,8 +137,7 @@ struct PlanTests {
         #expect(
             XenDomainPlan.warnings(for: configuration).map(\.sentence) == [
                 """
-                The virtual machine cannot start. A pv machine needs a kernel. Set `kernel`, or add `bootloader = \
-                "pygrub"` to use the kernel on the machine's disk.
+                The virtual machine cannot start. A pv machine needs a kernel. Set `kernel`, or add a disk that has a kernel and a grub.cfg.
                 """
             ])
     }

@@ -24,20 +24,44 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* The newest that libxl.h of Xen 4.17 accepts: it refuses 0x041700. */
+/* The newest that the headers of all supported releases accept. */
 #define LIBXL_API_VERSION 0x041400
 
+/* Package.swift defines this for the headers of another release. */
+#ifdef OVM_LIBXL_H
+#include OVM_LIBXL_H
+#endif
 #include <libxl.h>
 #include <libxl_event.h>
 #include <libxl_utils.h>
 #include <xenstore.h>
 #include <xentoollog.h>
 
+/* The release of these headers. They contain no version number, so a feature tells the releases apart, and the sizes of the structures
+ * reject all others. Before you add a release, read "Releases of Xen" in DESIGN.md of XenAdapter. */
+#if defined(LIBXL_HAVE_BUILDINFO_LLC_COLORS)
+#define OVM_XEN_RELEASE "4.20"
+#define OVM_HAS_KNOWN_SIZES (sizeof(libxl_domain_config) == 1368 && sizeof(libxl_physinfo) == 136)
+#else
+#define OVM_XEN_RELEASE "4.17"
+#define OVM_HAS_KNOWN_SIZES (sizeof(libxl_domain_config) == 1288 && sizeof(libxl_physinfo) == 128)
+#endif
+
 #if defined(__x86_64__)
 _Static_assert(
-    sizeof(libxl_domain_config) == 1288 && sizeof(libxl_device_disk) == 144 && sizeof(libxl_physinfo) == 128 && sizeof(libxl_dominfo) == 120,
-    "These are not the headers of Xen 4.17, whose libxenlight.so.4.17 is loaded: install libxen-dev of Debian 12.");
+    OVM_HAS_KNOWN_SIZES && sizeof(libxl_device_disk) == 144 && sizeof(libxl_dominfo) == 120,
+    "These are the headers of an unknown release of Xen: install libxen-dev of Debian 12 or 13.");
 #endif
+
+/* The switch for the physical interrupts (PIRQs) of an HVM domain. Null in a release where they are always on. */
+static inline libxl_defbool *_Nullable ovm_physical_interrupts(libxl_domain_config *_Nonnull configuration) {
+#ifdef LIBXL_HAVE_HVM_PIRQ
+    return &configuration->b_info.u.hvm.pirq;
+#else
+    (void)configuration;
+    return NULL;
+#endif
+}
 
 #define OVM_LIBXL_FUNCTIONS(X) \
     X(libxl_ctx_alloc) X(libxl_ctx_free) X(libxl_childproc_setmode) X(libxl_error_to_string) \

@@ -52,6 +52,5 @@ export function writeConfig({ name, memory, cpus, type, disk, cd, bridge }) {
   if (disks.length) lines.push(`disk = [ ${disks.join(", ")} ]`);
   if (bridge) lines.push(`vif = [ "bridge=${clean(bridge)}" ]`);
   if (type === "hvm") lines.push(`vnc = 1`, `boot = "${cd ? "dc" : "c"}"`);
-  else lines.push(`bootloader = "pygrub"`);
   return `${lines.join("\n")}\n`;
 }

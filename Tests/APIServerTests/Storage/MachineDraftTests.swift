@@ -130,7 +130,7 @@ struct MachineDraftTests {
         #expect(usual.status == 201 && light.status == 201, "\(usual.text) \(light.text)")
         #expect(settings.domainType == .hardwareVirtualized && settings.memoryMebibytes == 3_000 && settings.virtualCPUs == 4)
         #expect(settings.disks.map(\.virtualDevice) == ["xvda", "xvdb"] && settings.interfaces.count == 2)
-        #expect(other.domainType == .pvh && other.bootloader == "pygrub" && other.boot == nil)
+        #expect(other.domainType == .pvh && other.bootloader == nil && other.kernel == nil && other.boot == nil)
     }
 
     @Test(

@@ -68,7 +68,7 @@ extension XenLibrary {
 extension XenContext {
     /// Xen's version (`xl info`).
     struct Version {
-        /// For example `4.17.7-pre`.
+        /// For example `4.20.4-pre`.
         let text: String
     }
 

@@ -2,7 +2,10 @@ import CXenLight
 
 /// The exact file names of the Xen libraries that match our headers. libxl's structures change between versions.
 package struct XenLibraryNames: Sendable {
-    package var libxl = "libxenlight.so.4.17"
+    /// The release of Xen that this program was built for, such as `4.20`.
+    package static let release = OVM_XEN_RELEASE
+
+    package var libxl = "libxenlight.so.\(release)"
     package var store = "libxenstore.so.4"
 
     package init() {}

@@ -15,7 +15,7 @@ package enum XenPresence {
         return try XenLibrary(names)
     }
 
-    /// Returns Xen's version, for example `4.17.7`. The answer proves that Xen works.
+    /// Returns Xen's version, for example `4.20.4`. The answer proves that Xen works.
     package static func version(of library: XenLibrary) throws(XenUnavailable) -> String {
         do throws(XenFailure) {
             return try XenContext(library).version().text

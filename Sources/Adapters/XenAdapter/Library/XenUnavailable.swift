@@ -34,8 +34,12 @@ package enum XenUnavailable: Error, Hashable, Sendable {
     package var cure: String {
         switch self {
         case .noHypervisor: "Boot this server with Xen and run ovm in Domain-0, as root."
-        case .functionMissing: "Reinstall Xen 4.17's libraries. On Debian 12, run `apt-get install --reinstall libxenmisc4.17`."
-        case .libraryMissing: "Install Xen 4.17's libraries. On Debian 12, run `apt-get install libxenmisc4.17`."
+        case .functionMissing: "Reinstall Xen's libraries with `apt-get install --reinstall libxenmisc\(XenLibraryNames.release)`."
+        case .libraryMissing:
+            """
+            This ovm was built for Xen \(XenLibraryNames.release). Run `apt-get install libxenmisc\(XenLibraryNames.release)`. If the \
+            server has another release of Xen, install the package of ovm for the server's Debian release.
+            """
         case .kernelTooOld: "Boot Domain-0 with Linux 5.11 or newer."
         case .noAnswer: "Run ovm in Domain-0, as root, and check that xenstored runs."
         }

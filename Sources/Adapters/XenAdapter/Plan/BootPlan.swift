@@ -10,23 +10,29 @@ package struct BootPlan: Hashable, Sendable {
     package var bootloader: String?
     package var bootloaderArguments: [String]
 
-    /// The folder of Xen's own boot loader images (`firmware` of pv and pvh machines).
-    private static let firmwareFolder = "/usr/lib/xen-4.17/boot"
-
-    init(_ settings: DomainSettings, type: PoolModel.DomainType, keys: inout ConfigurationKeys) throws(XenRefusal) {
+    init(_ settings: DomainSettings, type: PoolModel.DomainType, _ platform: PlatformPlan, keys: inout ConfigurationKeys) throws(XenRefusal)
+    {
         kernel = settings.kernel
         ramdisk = settings.ramdisk
         commandLine = settings.commandLine
-        bootloader = settings.bootloader
+        // Newer releases of Xen have no /usr/bin/pygrub, and each release has another folder.
+        bootloader = settings.bootloader.map { XenFile.isPygrub($0) ? "pygrub" : $0 }
         bootloaderArguments = Self.arguments(&keys)
         switch type {
         case .hvm: dropForHardware(&keys)
         case .pv, .pvh:
-            if let firmware = keys.text("firmware") { try useFirmware(firmware) }
-            guard kernel != nil || bootloader != nil else {
-                throw XenRefusal(
-                    cause: "A \(type.rawValue) machine needs a kernel.",
-                    cure: "Set `kernel`, or add `bootloader = \"pygrub\"` to use the kernel on the machine's disk.")
+            // Inside the shim, a pvh domain runs a pv kernel.
+            let isPVH = type == .pvh && platform.shim != true
+            if let firmware = keys.text("firmware") {
+                let image = try image(of: firmware)
+                use(isPVH ? .pvh : image, &keys)
+            } else if kernel == nil, bootloader == nil {
+                guard !settings.disks.isEmpty else {
+                    throw XenRefusal(
+                        cause: "A \(type.rawValue) machine needs a kernel.",
+                        cure: "Set `kernel`, or add a disk that has a kernel and a grub.cfg.")
+                }
+                use(isPVH ? .pvh : .pv64, &keys)
             }
         }
     }
@@ -49,7 +55,7 @@ package struct BootPlan: Hashable, Sendable {
         }
     }
 
-    private mutating func useFirmware(_ firmware: String) throws(XenRefusal) {
+    private func image(of firmware: String) throws(XenRefusal) -> GrubImage {
         guard firmware == "pvgrub32" || firmware == "pvgrub64" else {
             throw XenRefusal(
                 cause: "A pv or pvh machine cannot use the firmware \"\(ForeignText.shown(firmware, longest: 80))\".",
@@ -58,6 +64,17 @@ package struct BootPlan: Hashable, Sendable {
         guard kernel == nil else {
             throw XenRefusal(cause: "The configuration sets both `kernel` and `firmware`.", cure: "Remove one of them.")
         }
-        kernel = "\(Self.firmwareFolder)/\(firmware).bin"
+        return firmware == "pvgrub32" ? .pv32 : .pv64
+    }
+
+    private mutating func use(_ image: GrubImage, _ keys: inout ConfigurationKeys) {
+        kernel = image.rawValue
+        // A `bootloader` gets these values as its arguments.
+        guard bootloader == nil else { return }
+        for key in ["ramdisk", "cmdline", "root", "extra"] where keys.isSet(key) {
+            keys.warn(key, "The key `\(key)` is ignored, because GRUB takes the kernel and its arguments from the machine's grub.cfg.")
+        }
+        ramdisk = nil
+        commandLine = nil
     }
 }

@@ -95,6 +95,9 @@ struct ConfigurationKeys {
             XenWarning(key: key, line: position.line, column: position.column, sentence: sentence, isKeyUnused: isUnused))
     }
 
+    /// Whether the text assigns this key.
+    func isSet(_ key: String) -> Bool { configuration.assignments.contains { $0.key == key } }
+
     mutating func warnShape(_ key: String, _ expected: String) {
         warn(key, isUnused: true, "The key `\(key)` is ignored, because its value is invalid. Use \(expected).")
     }

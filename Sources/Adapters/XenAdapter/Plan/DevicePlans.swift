@@ -118,7 +118,7 @@ package struct InterfacePlan: Hashable, Sendable {
         }
     }
 
-    /// Adds the VLAN to the bridge name for Open vSwitch, whose script expects it there. libxl 4.17 passes no VLAN to scripts.
+    /// Adds the VLAN to the bridge name for Open vSwitch, whose script expects it there. No script of Xen reads a VLAN from libxl.
     private mutating func useVLAN(_ vlan: String, _ index: Int, _ keys: inout ConfigurationKeys) {
         guard let script, script.split(separator: "/").last == "vif-openvswitch", let bridge else {
             keys.warn(

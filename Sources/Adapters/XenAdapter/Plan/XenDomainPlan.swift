@@ -60,8 +60,8 @@ package struct XenDomainPlan: Hashable, Sendable {
         domainType = type
         memory = MemoryPlan(requirements, keys: &keys)
         processors = ProcessorPlan(requirements, keys: &keys)
-        boot = try BootPlan(settings, type: type, keys: &keys)
         platform = PlatformPlan(type: type, keys: &keys)
+        boot = try BootPlan(settings, type: type, platform, keys: &keys)
         disks = DiskPlan.all(settings.disks, keys: &keys)
         deviceModel = DeviceModelPlan(type: type, platform, disks, keys: &keys)
         interfaces = InterfacePlan.all(settings.interfaces, uuid: uuid, keys: &keys)

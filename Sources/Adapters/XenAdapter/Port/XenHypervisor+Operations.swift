@@ -102,6 +102,8 @@ extension XenHypervisor {
         do throws(XenRefusal) {
             plan = try XenDomainPlan(specification)
             try ReleasedStorage(specification.releasedPaths).check(plan.disks)
+            // A guest that resumes or migrates has its kernel in its memory.
+            if stream == nil, specification.image == nil { try GrubImage.require(plan.boot.kernel) }
             let topology = plan.processors.hard == nil && plan.processors.soft == nil ? XenTopology(nodes: []) : try self.topology(context)
             configuration = try LibxlDomainConfiguration(
                 plan, ownership: specification.ownership, topology: topology, library: library)

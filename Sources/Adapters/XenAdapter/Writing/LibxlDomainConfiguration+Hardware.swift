@@ -12,6 +12,8 @@ extension LibxlDomainConfiguration {
         set(\.b_info.u.hvm.acpi_s4, hardware.acpiS4)
         set(\.b_info.u.hvm.acpi_laptop_slate, hardware.acpiSlate)
         set(\.b_info.u.hvm.xen_platform_pci, hardware.platformDevice)
+        // A guest that booted on an older Xen may use these interrupts, and keeps using them after a migration or a resume.
+        if let interrupts = ovm_physical_interrupts(pointer) { library.libxl.libxl_defbool_set(interrupts, true) }
         if let hole = hardware.deviceHole { pointer.pointee.b_info.u.hvm.mmio_hole_memkb = UInt64(hole) * 1_024 }
         if hardware.makesGenerationID { _ = library.libxl.libxl_ms_vm_genid_generate(nil, &pointer.pointee.b_info.u.hvm.ms_vm_genid) }
         if let viridian = hardware.viridian { writeViridian(viridian) }

@@ -99,17 +99,25 @@ extension InterfaceConfiguration {
 }
 
 /// The files that Xen installs on a server.
-enum XenFile {
+package enum XenFile {
     private static let kernels = [
         "hvmloader", "xen-shim", "pvgrub32.bin", "pvgrub64.bin", "pv-grub-x86_32.gz", "pv-grub-x86_64.gz",
     ]
 
+    /// Debian's package grub-xen-host.
+    private static let grubImages = ["i386-xen", "x86_64-xen", "i386-xen_pvh"].map { "/usr/lib/grub-xen/grub-\($0).bin" }
+
     /// Whether this is one of Xen's own kernels: the firmware of hvm machines, a PV shim, or a boot loader that runs inside the machine.
-    static func isKernel(_ path: String) -> Bool { path == "hvmloader" || kernels.contains { isInstalled(path, "boot", $0) } }
+    static func isKernel(_ path: String) -> Bool {
+        path == "hvmloader" || grubImages.contains(path) || kernels.contains { isInstalled(path, "boot", $0) }
+    }
 
-    static func isPygrub(_ path: String) -> Bool { path == "pygrub" || path == "/usr/bin/pygrub" || isInstalled(path, "bin", "pygrub") }
+    /// Whether this is Xen's `pygrub`, at its place in any release.
+    package static func isPygrub(_ path: String) -> Bool {
+        path == "pygrub" || path == "/usr/bin/pygrub" || isInstalled(path, "bin", "pygrub")
+    }
 
-    /// Whether `path` is this file in a folder of Xen, such as `/usr/lib/xen-4.17/boot`.
+    /// Whether `path` is this file in a folder of Xen, such as `/usr/lib/xen-4.20/boot`.
     static func isInstalled(_ path: String, _ folder: String, _ name: String) -> Bool {
         let ending = "/\(folder)/\(name)"
         guard path.utf8.count > ending.utf8.count, path.hasSuffix(ending) else { return false }

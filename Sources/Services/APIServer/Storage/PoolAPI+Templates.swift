@@ -112,10 +112,9 @@ extension DomainSettings {
         settings.virtualCPUs = min(max(1, machine?.virtualCPUs ?? 1), PoolLimits.virtualCPUs)
         settings.maximumVirtualCPUs = settings.virtualCPUs
         guard type == .pvh else { return settings }
-        // The kernel is on the machine's own disk. There is no firmware and no emulated hardware.
+        // Without a `kernel`, GRUB finds one on the machine's own disk. There is no emulated hardware.
         settings.domainType = .pvh
         settings.boot = nil
-        settings.bootloader = "pygrub"
         settings.others = []
         return settings
     }

@@ -1,0 +1,51 @@
+import PoolModel
+import Testing
+import XenAdapter
+
+struct BootTests {
+    private func plan(_ lines: String, _ type: DomainType) throws -> XenDomainPlan {
+        try XenDomainPlan(Scene.specification("name = 't'; memory = 64; disk = ['/a,raw,xvda,w']\n\(lines)", type: type))
+    }
+
+    @Test(
+        "GRUB is the default, and each kind of guest gets its own image",
+        arguments: [
+            ("", .pv, .pv64), ("", .pvh, .pvh), ("pvshim = 1", .pvh, .pv64), ("firmware = 'pvgrub64'", .pv, .pv64),
+            ("firmware = 'pvgrub32'", .pv, .pv32), ("firmware = 'pvgrub64'", .pvh, .pvh),
+            ("firmware = 'pvgrub32'; pvshim = 1", .pvh, .pv32),
+        ] as [(String, DomainType, GrubImage)])
+    func choosesImage(_ lines: String, _ type: DomainType, _ image: GrubImage) throws {
+        let plan = try plan(lines, type)
+
+        #expect(plan.boot.kernel == image.rawValue && plan.boot.bootloader == nil && plan.warnings.isEmpty)
+    }
+
+    @Test("pygrub stays, and libxl finds it in any release", arguments: ["pygrub", "/usr/bin/pygrub", "/usr/lib/xen-4.17/bin/pygrub"])
+    func keepsPygrub(_ path: String) throws {
+        let boot = try plan("bootloader = '\(path)'", .pv).boot
+
+        #expect(boot.kernel == nil && boot.bootloader == "pygrub")
+    }
+
+    @Test("arguments for the kernel cause warnings, because GRUB does not pass them on")
+    func warnsOfArguments() throws {
+        #expect(try plan("root = '/dev/xvda1'; extra = 'quiet'", .pv).warnings.map(\.key) == ["root", "extra"])
+    }
+
+    @Test("a missing image is refused with its package")
+    func namesPackage() throws {
+        let error = #expect(throws: XenRefusal.self) { try GrubImage.require(GrubImage.pvh.rawValue) { _ in false } }
+
+        #expect(error?.cure.contains("apt-get install grub-xen-host") == true)
+        try GrubImage.require(GrubImage.pvh.rawValue) { _ in true }
+        try GrubImage.require("/boot/vmlinuz") { _ in false }
+    }
+
+    @Test("an hvm machine has physical interrupts in every release, so that it can migrate from an older one")
+    func keepsInterrupts() throws {
+        let json = try #require(
+            try LibxlDomainConfiguration(plan("", .hvm), ownership: nil, topology: Scene.topology, library: XenLibrary()).json)
+
+        #expect(json.contains(#""pirq": "True""#) == (XenLibraryNames.release != "4.17"))
+    }
+}
