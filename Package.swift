@@ -97,6 +97,7 @@ let adapters: [Target] = [
     .systemLibrary(name: "CXenLight", path: "Sources/C/CXenLight", providers: [.apt(["libxen-dev"])]),
     room("EventLoops", floor: "Adapters", mayImport: ["NIOCore"]),
     .systemLibrary(name: "CLinuxFiles", path: "Sources/C/CLinuxFiles"),
+    .systemLibrary(name: "CLinuxClock", path: "Sources/C/CLinuxClock"),
     .target(name: "CPages", path: "Sources/C/CPages"),
     room("SystemBasics", floor: "Adapters", mayImport: ["CLinuxFiles"]),
     room("WebPages", floor: "Adapters", mayImport: ["CPages", "OpenSSLTransport", "PoolModel"]),
@@ -171,6 +172,12 @@ let services: [Target] = [
             "NIOCore", "NIOPosix", "NIOHTTP1",
         ]),
     room(
+        "ServerDoctor", floor: "Services",
+        mayImport: [
+            "APIClient", "AgentPorts", "APIDocuments", "PoolModel", "ServerEnvironment", "DiskImages", "VolumeStorage", "CLinuxClock",
+            "Logging", "NIOCore", "NIOPosix", "NIOHTTP1",
+        ]),
+    room(
         "SimulationKit", floor: "Services",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "Placement", "WireFormat", "SimulatedHost",
@@ -185,7 +192,7 @@ let executables: [Target] = [
         name: "ovm",
         dependencies: dependencies([
             "AgentPorts", "AgentCore", "AgentRuntime", "ConsoleStreams", "PeerNetworking", "APIServer", "APIClient", "OpenIDConnect",
-            "PoolSetup", "SimulationKit",
+            "PoolSetup", "ServerDoctor", "SimulationKit",
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",
@@ -255,6 +262,7 @@ let testTargets: [Target] = [
         ]),
     tests(
         of: "PoolSetup", alsoImport: ["APIClient", "AgentPorts", "PoolModel", "RaftCore", "ServerEnvironment", "OpenSSLTransport"]),
+    tests(of: "ServerDoctor", alsoImport: ["APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),
     tests(
         of: "SimulationKit",
         alsoImport: ["PoolModel", "RaftCore", "AgentCore", "PoolStateMachine", "SimulatedHost", "VMConfigFile"],

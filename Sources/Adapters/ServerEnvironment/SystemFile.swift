@@ -1,12 +1,12 @@
 import Glibc
 
 /// Reads files of /proc and /sys. The system does not report their sizes in advance.
-enum SystemFile {
+package enum SystemFile {
     /// The largest number of bytes that are read. All files that this module reads are much shorter.
     private static let longest = 64 * 1_024
 
     /// Returns the text of a file, or nil if it cannot be read. In /sys this may mean that the value is unknown now.
-    static func text(_ path: String) -> String? {
+    package static func text(_ path: String) -> String? {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
@@ -23,7 +23,7 @@ enum SystemFile {
     }
 
     /// Returns the names in a folder, sorted, at most `limit`. The result is empty if the folder does not exist.
-    static func names(in folder: String, limit: Int) -> [String] {
+    package static func names(in folder: String, limit: Int) -> [String] {
         guard let stream = opendir(folder) else { return [] }
         defer { closedir(stream) }
         var names: [String] = []
@@ -41,5 +41,5 @@ enum SystemFile {
         return count > 0 ? String(decoding: bytes[..<count].map(UInt8.init(bitPattern:)), as: UTF8.self) : nil
     }
 
-    static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+    package static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 }

@@ -270,6 +270,12 @@ export function ServerScreen({ name }) {
       `}
     <//>
     <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
+    ${(server.failedChecks ?? []).map((check) => html`
+      <div class="advice" key=${check.code}>
+        <${Icon} name="error" />
+        <div><strong>${check.cause}</strong> ${check.cure}</div>
+      </div>
+    `)}
     <section class="card state">
       <div class="now">
         <${Status} status=${serverStatus(server.status)} />

@@ -316,7 +316,10 @@ package actor AgentLoop {
         for await _ in factsWanted {
             submit(.domainRestorerRead(await ports.hypervisor.domainRestorer()))
             do {
-                submit(.factsRead(try await ports.hypervisor.facts(seeing: await repositories, through: ports.volumes)))
+                let places = await repositories
+                var facts = try await ports.hypervisor.facts(seeing: places, through: ports.volumes)
+                facts.failedChecks = ports.checks?.failedChecks(with: places) ?? .none
+                submit(.factsRead(facts))
             } catch {
                 // The facts stay as they were. The listing fails too, and the operator learns of it from there.
                 continue

@@ -12,10 +12,13 @@ package struct AgentPortSet: Sendable {
     package let authority: any AuthorityPort
     /// Nil if this server does no work on the pool's storage. It then reports no repositories.
     package let volumes: (any VolumePort)?
+    /// Nil if this server runs no checks.
+    package let checks: (any ServerCheckPort)?
 
     package init(
         storage: any StoragePort, hypervisor: any HypervisorPort, peers: any PeerPort, transfers: any TransferPort, clock: any ClockPort,
-        snapshots: any SnapshotEncoding, authority: any AuthorityPort, volumes: (any VolumePort)? = nil
+        snapshots: any SnapshotEncoding, authority: any AuthorityPort, volumes: (any VolumePort)? = nil,
+        checks: (any ServerCheckPort)? = nil
     ) {
         self.storage = storage
         self.hypervisor = hypervisor
@@ -25,6 +28,7 @@ package struct AgentPortSet: Sendable {
         self.snapshots = snapshots
         self.authority = authority
         self.volumes = volumes
+        self.checks = checks
     }
 }
 

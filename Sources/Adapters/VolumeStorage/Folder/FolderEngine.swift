@@ -26,7 +26,7 @@ struct FolderEngine: FileEngine {
     }
 
     /// Returns nil if the folder is not marked.
-    private static func identity(of root: OpenFolder) throws(StorageStop) -> UniqueIdentifier? {
+    static func identity(of root: OpenFolder) throws(StorageStop) -> UniqueIdentifier? {
         guard let bytes = try root.read(RepositoryMarker.name, limit: RepositoryMarker.limit) else { return nil }
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(

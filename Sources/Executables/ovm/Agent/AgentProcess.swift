@@ -15,6 +15,7 @@ import PoolModel
 import PoolSetup
 import PrometheusMetrics
 import RaftCore
+import ServerDoctor
 import ServerEnvironment
 import SimulatedHost
 import SQLiteStorage
@@ -93,7 +94,9 @@ struct AgentProcess {
         if let rate = configuration.storageMebibytesPerSecond { storageSettings.copyBytesPerSecond = Int64(rate) << 20 }
         let volumes = VolumeStorage(
             pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool(), settings: storageSettings)
-        let loop = try await makeLoop(configuration, storage, stored, hypervisor, network, renewal, volumes, loops.next())
+        let checks = AgentChecks(
+            ServerChecks(.real, hypervisor: configuration.hypervisor, directory: directory), log: Logger(label: "ovm.doctor"))
+        let loop = try await makeLoop(configuration, storage, stored, hypervisor, network, renewal, volumes, checks, loops.next())
         let peer = try NetworkAddress.required(configuration.peerAddress)
         let consoles = ConsoleDesk(
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server), hypervisor: hypervisor,
@@ -127,7 +130,7 @@ struct AgentProcess {
                 loop, server, at: query,
                 beside: [
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
-                    { await countRuns() }, { await record(history, hypervisor) },
+                    { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                 ])
         } catch {
             // Peers also get the goodbye message of an agent that stops because of an error.
@@ -213,7 +216,7 @@ struct AgentProcess {
     private func makeLoop(
         _ configuration: AgentConfiguration, _ storage: SQLitePoolStorage, _ stored: consuming StoredPool,
         _ hypervisor: any HypervisorPort, _ network: PeerNetwork, _ renewal: CertificateRenewal, _ volumes: any VolumePort,
-        _ eventLoop: any EventLoop
+        _ checks: any ServerCheckPort, _ eventLoop: any EventLoop
     ) async throws -> AgentLoop {
         let identity = AgentIdentity(
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server),
@@ -228,7 +231,7 @@ struct AgentProcess {
             restorer: await hypervisor.domainRestorer(), seed: identity.run.low, now: clock.now())
         let ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: network, transfers: network, clock: clock,
-            snapshots: WireSnapshotCoding(), authority: renewal, volumes: volumes)
+            snapshots: WireSnapshotCoding(), authority: renewal, volumes: volumes, checks: checks)
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, log: log)
     }
 }

@@ -74,12 +74,14 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
         commandName: "bootstrap",
         abstract: "Create a pool with this server as its first member.",
         discussion: """
-            The command first checks that this server is ready. For example, Xen must be running. If a check fails, nothing is changed.
+            The command first checks that this server is ready. For example, Xen must be running. If it is not ready, nothing is changed.
 
             The command creates the pool's database, its certificate authority, a certificate for this server and the first administrator \
             account. Then it starts the agent.
 
             The command also disables the xendomains service. Otherwise that service would start virtual machines by itself at boot.
+
+            At its end, the command runs the checks of `ovm doctor`. A fault that they find causes only a warning.
 
               ovm pool bootstrap --name hospital --address ovs1:8899 --query ovs1:4443
             """)
@@ -96,6 +98,7 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
             print("Pool \"\(name)\" (\(pool)) was created on server \(setup.name) in \(setup.directory.path).")
             try AgentStarter(setup).start(unlessAsked: server.noStart)
             print("To add a server: ovm pool token create --pool \(setup.directory.poolFile)")
+            await setup.warnOfFailedChecks()
         } catch {
             throw Refusal.exit(with: error)
         }

@@ -20,6 +20,8 @@ struct PoolJoinCommand: AsyncParsableCommand {
 
             The command also disables the xendomains service. Otherwise that service would start virtual machines by itself at boot.
 
+            At its end, the command runs the checks of `ovm doctor`. A fault that they find causes only a warning.
+
               ovm pool join
               ovm pool join --token-file /root/token --address ovs2:8899 --query ovs2:4443
               ssh ovs1 ovm pool token create | ovm pool join
@@ -50,12 +52,14 @@ struct PoolJoinCommand: AsyncParsableCommand {
                 let checked = try await join.check()
                 print(checked.sentence)
                 warn(checked.warnings)
+                await setup.warnOfFailedChecks()
                 return
             }
             let joined = try await join.run()
             warn(joined.warnings)
             print("Server \(setup.name) joined pool \"\(joined.poolName)\" as server number \(joined.server).")
             try AgentStarter(setup).start(unlessAsked: server.noStart)
+            await setup.warnOfFailedChecks()
         } catch {
             throw Refusal.exit(with: error)
         }

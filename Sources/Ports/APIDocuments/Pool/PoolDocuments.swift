@@ -49,7 +49,7 @@ package struct PoolDocument: Codable, Hashable, Sendable {
     /// The free part of the capacity.
     package var free: ResourcesDocument
     /// The servers that need an operator, with the reason and what to do, ordered by name: their agents wait, or they are unreachable.
-    /// Absent if there are none.
+    /// The failed checks of the servers follow. Absent if there are none.
     package var obstacles: [String]?
 
     package init(

@@ -40,6 +40,8 @@ package struct ServerDocument: Codable, Hashable, Sendable {
     package var strays: [StrayDocument]?
     /// The servers to which virtual machines cannot migrate live from this server, ordered by name. Absent if there are none, and in lists.
     package var processorGaps: [ProcessorGapDocument]?
+    /// The checks of `ovm doctor` that fail in the server's agent, ordered by code. Absent if there are none, or if the agent is silent.
+    package var failedChecks: [FailedCheckDocument]?
 
     package init(
         id: UInt64, name: String, roles: [String], status: String, isMaster: Bool, isReachable: Bool, inMaintenance: Bool,

@@ -26,6 +26,7 @@ package enum ServerText {
         list.add("name", "\(server.name) (\(server.id))")
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
         list.add("to do", server.obstacle)
+        list.add("to do", (server.failedChecks ?? []).map { "\($0.cause) \($0.cure)" })
         if let time = server.facts?.slowWriteMilliseconds {
             list.add(
                 "to do",

@@ -13,7 +13,7 @@ enum StatusColour {
 
     private static func colour(of status: Substring) -> String? {
         switch status {
-        case "Running", "active", "done", "unused", "ready": green
+        case "Running", "active", "done", "unused", "ready", "passed": green
         case "Initializing", "ShuttingDown", "Paused", "maintenance", "joining", "waiting", "running", "making", "resizing", "deleting",
             "preparing":
             yellow

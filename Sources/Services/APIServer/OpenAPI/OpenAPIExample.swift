@@ -36,7 +36,7 @@ enum OpenAPIExample {
         "Machine.cause", "Machine.task", "Machine.seenOn", "Machine.warnings", "Machine.image",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.obstacle", "MigrationCheck.obstacle",
         "Server.overcommittedMiB",
-        "Server.obstacle", "Pool.obstacles", "Explanation.obstacle", "Explanation.cure", "MigrationCheck.cure",
+        "Server.obstacle", "Server.failedChecks", "Pool.obstacles", "Explanation.obstacle", "Explanation.cure", "MigrationCheck.cure",
         "Server.strays", "Server.processorGaps", "ServerFacts.slowWriteMilliseconds", "StorageRoot.identity",
         "PlacedMachine.obstacle",
         "ServerExplanation.refusal", "ServerExplanation.brokenRules", "Token.usedBy", "Task.cause", "PoolState.firstIndex",

@@ -5,7 +5,7 @@ extension OpenAPIDocument {
     /// The objects of the query port. A test compares them with the documents of APIDocuments.
     static let objects: [OpenAPIObject] =
         poolObjects + serverObjects + machineObjects + machineRequestObjects + ruleObjects + joinObjects + accountObjects + groupObjects
-        + signOnObjects + otherObjects + historyObjects + storageObjects
+        + signOnObjects + otherObjects + historyObjects + storageObjects + [.failedCheck]
 
     private typealias Property = OpenAPIProperty
 
@@ -123,6 +123,7 @@ extension OpenAPIDocument {
                 .optional("overcommittedMiB", .integer), Property("machineCount", .integer), Property("joinedAt", .time),
                 .optional("hardware", .text), .optional("machines", .list(.named("PlacedMachine"))),
                 .optional("strays", .list(.named("Stray"))), .optional("processorGaps", .list(.named("ProcessorGap"))),
+                .optional("failedChecks", .list(.named("FailedCheck"))),
             ]),
         OpenAPIObject(
             "Stray", "An unmanaged domain of a virtual machine: the pool did not start it there. `domain`: its domain ID.",

@@ -38,12 +38,16 @@ extension PoolDocument {
     init(_ state: PoolView, _ pool: PoolSummary) {
         let servers = state.activeServers
         let machines = state.storedMachines.reduce(into: [MachineStatus: Int]()) { $0[$1.status, default: 0] += 1 }
-        let obstacles = servers.sorted { $0.name < $1.name }.compactMap { server -> String? in
+        let sorted = servers.sorted { $0.name < $1.name }
+        var obstacles = sorted.compactMap { server -> String? in
             switch ServerStatusWord(server) {
             case .blocked: state.obstacle(of: server)
             case .unreachable: state.obstacle(of: server).map { "Server \(server.name) is unreachable. \($0)" }
             case .dead, .joining, .stopped, .maintenance, .active: nil
             }
+        }
+        for server in sorted {
+            obstacles += FailedCheckDocument.list(of: server, state).map { "Server \(server.name): \($0.cause) \($0.cure)" }
         }
         let usable = servers.filter { ServerStatusWord($0) == .active }
         self.init(

@@ -78,6 +78,8 @@ extension ServerDocument {
             machineCount: state.reservations(on: server.id).machines, joinedAt: APITime(server.joinedAt),
             hardware: server.hardware?.description,
             strays: server.strays.isEmpty ? nil : Self.strays(of: server, state))
+        let failed = FailedCheckDocument.list(of: server, state)
+        failedChecks = failed.isEmpty ? nil : failed
     }
 
     private static func strays(of server: Server, _ state: PoolView) -> [StrayDocument] {

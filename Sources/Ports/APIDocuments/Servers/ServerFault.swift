@@ -1,0 +1,120 @@
+/// The checks of `ovm doctor`, in the order of its table.
+package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
+    case xen
+    case domain0Memory = "dom0-memory"
+    case bridge
+    case clock
+    case ports
+    case importSandbox = "import-sandbox"
+    case storage
+    case consoleLogs = "console-logs"
+    case shutdown
+}
+
+/// A fault that a check finds. An agent reports only the code to the pool, and the texts here explain it.
+package enum ServerFault: String, Hashable, Sendable, CaseIterable {
+    case xenUnavailable = "xen-unavailable"
+    case domain0MemoryNotFixed = "dom0-memory-not-fixed"
+    case noBridge = "no-bridge"
+    case bridgeDown = "bridge-down"
+    case clockNotSynchronised = "clock-not-synchronised"
+    case clockUnreadable = "clock-unreadable"
+    case portUnavailable = "port-unavailable"
+    case agentSilent = "agent-silent"
+    case importFails = "import-fails"
+    case firstBootFails = "first-boot-fails"
+    case dataDirectoryUnusable = "data-directory-unusable"
+    case repositoryUnwritable = "repository-unwritable"
+    case consoleLogsOff = "console-logs-off"
+    case shutdownUnitInactive = "shutdown-unit-inactive"
+
+    package var check: ServerCheck {
+        switch self {
+        case .xenUnavailable: .xen
+        case .domain0MemoryNotFixed: .domain0Memory
+        case .noBridge, .bridgeDown: .bridge
+        case .clockNotSynchronised, .clockUnreadable: .clock
+        case .portUnavailable, .agentSilent: .ports
+        case .importFails, .firstBootFails: .importSandbox
+        case .dataDirectoryUnusable, .repositoryUnwritable: .storage
+        case .consoleLogsOff: .consoleLogs
+        case .shutdownUnitInactive: .shutdown
+        }
+    }
+
+    /// The fault and its consequence, in whole sentences.
+    package var cause: String {
+        switch self {
+        case .xenUnavailable: "Xen does not answer."
+        case .domain0MemoryNotFixed: "The memory of Domain-0 is not fixed, so little memory is left for virtual machines."
+        case .noBridge: "The server has no bridge, so its virtual machines can have no network."
+        case .bridgeDown: "No bridge is up, so the server's virtual machines have no network."
+        case .clockNotSynchronised: "The clock is not synchronised. Certificates and tokens need the right time."
+        case .clockUnreadable: "The state of the clock cannot be read."
+        case .portUnavailable: "The agent cannot listen on one of its ports."
+        case .agentSilent: "The agent does not answer on one of its ports."
+        case .importFails: "Disk images cannot be imported."
+        case .firstBootFails: "The image with the settings for a machine's first boot cannot be made."
+        case .dataDirectoryUnusable: "The data directory cannot be used."
+        case .repositoryUnwritable: "The server cannot write to a repository."
+        case .consoleLogsOff: "The consoles of guests are not logged, because xenconsoled does not run with --log=guest."
+        case .shutdownUnitInactive: "A reboot of the server would cut the power of its guests, because ovm-guests.service is not active."
+        }
+    }
+
+    /// The fix on the server, in whole sentences.
+    package var cure: String {
+        switch self {
+        case .xenUnavailable:
+            "Run `apt-get install xen-system-amd64`, and reboot into Xen. If the server already runs Xen, look at `systemctl status xen`."
+        case .domain0MemoryNotFixed:
+            """
+            Run `update-grub`, and reboot. Without the package ovm, first add dom0_mem=4G,max:4G to GRUB_CMDLINE_XEN_DEFAULT in \
+            /etc/default/grub.
+            """
+        case .noBridge:
+            """
+            Run `apt-get install bridge-utils`. In /etc/network/interfaces, move the address of the network card to a bridge xenbr0 with \
+            `bridge_ports CARD`, and reboot. See "Make a bridge" in /usr/share/doc/ovm/Deploy/README.md.
+            """
+        case .bridgeDown:
+            """
+            Run `ifup xenbr0`, with the name of your bridge. The line `auto xenbr0` in /etc/network/interfaces does that at each boot. See \
+            "Make a bridge" in /usr/share/doc/ovm/Deploy/README.md.
+            """
+        case .clockNotSynchronised:
+            """
+            If the server has no NTP client, run `apt-get install systemd-timesyncd`. Run `timedatectl set-ntp true`, and check that the \
+            server reaches a time server.
+            """
+        case .clockUnreadable:
+            "Allow the system call adjtimex: remove ProtectClock and SystemCallFilter from the unit that `systemctl cat ovm-agent` shows."
+        case .portUnavailable: "Stop the program that uses the port (`ss -ltnp`), or choose other addresses with --address and --query."
+        case .agentSilent: "Run `systemctl enable --now ovm-agent`. If the agent does not start, look at `journalctl -u ovm-agent`."
+        case .importFails:
+            "Run `apt-get install qemu-utils bubblewrap`. If both are installed, run `ovm doctor` on the server to find the cause."
+        case .firstBootFails: "Run `apt-get install xorriso`. If it is installed, run `ovm doctor` on the server to find the cause."
+        case .dataDirectoryUnusable: "Check that its file system answers, has free space and is mounted for writing."
+        case .repositoryUnwritable:
+            "Check that the storage answers, has free space and is mounted for writing. An NFS export needs no_root_squash."
+        case .consoleLogsOff:
+            "Reboot the server. Without the package ovm, first set XENCONSOLED_ARGS=\"--log=guest\" in /etc/default/xen."
+        case .shutdownUnitInactive: "Run `systemctl enable --now ovm-guests`."
+        }
+    }
+}
+
+/// A check that fails when the agent of a server runs it.
+package struct FailedCheckDocument: Codable, Hashable, Sendable {
+    /// The code of a `ServerFault`, or that of a newer agent.
+    package var code: String
+    package var cause: String
+    package var cure: String
+
+    package init(code: String) {
+        let fault = ServerFault(rawValue: code)
+        self.code = code
+        cause = fault?.cause ?? "A check fails with the code \(code)."
+        cure = fault?.cure ?? "Run `ovm doctor` on the server."
+    }
+}

@@ -1,0 +1,29 @@
+import APIDocuments
+import PoolModel
+
+/// Decides when the agent runs which checks, and keeps their failures.
+struct CheckSchedule {
+    /// The time after which a failed check runs again.
+    static let retry = Duration.seconds(30)
+    /// The time after which a check runs again that has passed or did not apply.
+    static let review = Duration.seconds(3_600)
+
+    private(set) var failures: [CheckResult] = []
+    private var next: [ServerCheck: ContinuousClock.Instant] = [:]
+    private var repositories: [RepositoryPlace] = []
+
+    func due(at now: ContinuousClock.Instant, repositories: [RepositoryPlace]) -> [ServerCheck] {
+        ServerCheck.allCases.filter { next[$0, default: now] <= now || ($0 == .storage && repositories != self.repositories) }
+    }
+
+    mutating func record(
+        _ results: [CheckResult], of checks: [ServerCheck], at now: ContinuousClock.Instant, repositories: [RepositoryPlace]
+    ) {
+        self.repositories = repositories
+        let hadNoXen = failures.contains { $0.check == .xen }
+        failures = failures.filter { !checks.contains($0.check) } + results.filter { $0.status == .failed }
+        for check in checks { next[check] = now + (failures.contains { $0.check == check } ? Self.retry : Self.review) }
+        // Some checks were skipped while Xen did not answer.
+        if hadNoXen, !failures.contains(where: { $0.check == .xen }) { next = [:] }
+    }
+}

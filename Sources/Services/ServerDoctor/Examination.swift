@@ -1,0 +1,135 @@
+import APIClient
+import APIDocuments
+import Glibc
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import PoolModel
+package import ServerEnvironment
+
+/// One run of `ovm doctor`: the shared checks, the ports, and the failures that the agent has reported.
+package struct Examination: Sendable {
+    package let report: DoctorReport
+    /// Whether a server of the pool has answered with its state.
+    package let reachesPool: Bool
+
+    /// The time limits for questions to agents. The command must end soon if they are down.
+    private static var limits: ClientLimits {
+        var limits = ClientLimits()
+        (limits.connect, limits.attempt, limits.patience) = (.seconds(5), .seconds(10), .zero)
+        return limits
+    }
+
+    /// - Parameter standardAddresses: the addresses that bootstrap and join use without options.
+    package init(_ server: ThisServer, directory: DataDirectory, standardAddresses: [String]) async {
+        let calls = BoundedCalls()
+        var results: [CheckResult] = []
+        var hypervisor = HypervisorKind.xen
+        var pool: PoolAnswer?
+        switch await calls.run(directory.path, { Membership(directory, isRoot: server.isRoot) }) {
+        case .member(let configuration, let file):
+            hypervisor = configuration.hypervisor
+            results = [await Self.peerPort(configuration), await Self.queryPort(configuration, file)]
+            pool = await Self.ask(file, about: configuration.name)
+            if pool == nil { results.append(.skipped(.storage, "The repositories are unknown, because no agent of the pool answers.")) }
+        case .noPool:
+            results = standardAddresses.compactMap { NetworkAddress($0) }.map(Self.freePort)
+            results.append(.skipped(.storage, "The server is in no pool yet, so it has no repository."))
+        case .hidden: results = [.skipped(.ports, "The check needs root. Run `sudo ovm doctor`.")]
+        case .damaged(let message):
+            results = [
+                .skipped(.ports, "The addresses of the agent are unknown."),
+                .failed(.dataDirectoryUnusable, message, fix: "Correct the file, or restore it from a copy."),
+            ]
+        case nil: results = [.skipped(.ports, "The addresses of the agent are unknown, because the data directory does not answer.")]
+        }
+        let checks = ServerChecks(server, hypervisor: hypervisor, directory: directory, calls: calls)
+        report = DoctorReport(await checks.run(repositories: pool?.repositories) + results, agent: pool?.failedChecks ?? [])
+        reachesPool = pool != nil
+    }
+
+    private enum Membership: Sendable {
+        case noPool
+        /// This user may not look into the data directory.
+        case hidden
+        case damaged(String)
+        case member(AgentConfiguration, PoolFile)
+
+        init(_ directory: DataDirectory, isRoot: Bool) {
+            guard access(directory.configurationFile, R_OK) == 0 else {
+                self = errno == EACCES && !isRoot ? .hidden : .noPool
+                return
+            }
+            do {
+                self = .member(try AgentConfiguration(directory), try PoolFile(path: directory.poolFile))
+            } catch {
+                self = .damaged((error as? EnvironmentError)?.message ?? (error as? PoolFileError)?.message ?? "\(error)")
+            }
+        }
+    }
+
+    // MARK: Ports
+
+    private static func freePort(_ address: NetworkAddress) -> CheckResult {
+        guard let obstacle = FreePorts.obstacle(host: address.host, port: address.port) else {
+            return .passed(.ports, "An agent can listen on \(address).")
+        }
+        return .failed(
+            .portUnavailable, "An agent cannot listen on \(address), because \(obstacle.cause).",
+            fix: "\(obstacle.cure), or give bootstrap or join other addresses with --address and --query.")
+    }
+
+    private static func peerPort(_ configuration: AgentConfiguration) async -> CheckResult {
+        guard let address = NetworkAddress(configuration.peerAddress) else { return .failed(.agentSilent) }
+        do {
+            let connecting = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(TimeAmount(limits.connect))
+            try await connecting.connect(host: address.host, port: address.port).get().close(promise: nil)
+            return .passed(.ports, "The port for other servers, \(address), accepts connections.")
+        } catch {
+            return .failed(.agentSilent, "The port for other servers, \(address), accepts no connection.")
+        }
+    }
+
+    /// The client accepts only the keys of the pool's servers. So another program on the port does not pass.
+    private static func queryPort(_ configuration: AgentConfiguration, _ file: PoolFile) async -> CheckResult {
+        var own = file
+        own.servers = file.servers.filter { $0.name == configuration.name }
+        for position in own.servers.indices { own.servers[position].query = configuration.queryAddress }
+        let answer = await using(own) { try await $0.query.send(ClientRequest(.GET, "/healthz")) }
+        guard answer != nil else { return .failed(.agentSilent, "The agent does not answer clients on \(configuration.queryAddress).") }
+        return .passed(.ports, "The agent answers clients on \(configuration.queryAddress).")
+    }
+
+    // MARK: The pool
+
+    private struct PoolAnswer {
+        let repositories: [RepositoryPlace]
+        let failedChecks: [FailedCheckDocument]
+    }
+
+    private static func ask(_ file: PoolFile, about server: String) async -> PoolAnswer? {
+        await using(file) { client in
+            let places = try await client.repositories().repositories.filter { $0.task == nil }.compactMap { repository in
+                RepositoryKind(rawValue: repository.kind).flatMap { kind in
+                    UniqueIdentifier(repository.identity).map { RepositoryPlace(kind: kind, location: repository.location, identity: $0) }
+                }
+            }
+            let own = try await client.servers().servers.first { $0.name == server }
+            return PoolAnswer(repositories: places, failedChecks: own?.failedChecks ?? [])
+        }
+    }
+
+    /// Returns nil if the question fails.
+    private static func using<Answer>(_ file: PoolFile, _ question: (PoolClient) async throws -> Answer) async -> Answer? {
+        var client: PoolClient
+        do { client = try PoolClient(file: file, limits: limits, eventLoopGroup: MultiThreadedEventLoopGroup.singleton) } catch {
+            return nil
+        }
+        // Without a master, the last known state is good enough.
+        client.onOlderState = { _ in }
+        var answer: Answer?
+        do { answer = try await question(client) } catch { answer = nil }
+        await client.shutdown()
+        return answer
+    }
+}

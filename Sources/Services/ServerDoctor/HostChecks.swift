@@ -1,0 +1,76 @@
+import APIDocuments
+import Glibc
+import ServerEnvironment
+
+/// The checks of Xen and of the system around it.
+struct HostChecks: Sendable {
+    let server: ThisServer
+    let calls: BoundedCalls
+
+    private static let mostNames = 65_536
+
+    func askXen() async -> ThisServer.Xen {
+        await calls.run("xen", server.xen) ?? .unavailable(cause: "Xen did not answer \(calls.within).", fix: nil)
+    }
+
+    /// The option is `dom0_mem=[SIZE][,min:SIZE][,max:SIZE]`. A minimum alone leaves all memory to Domain-0.
+    static func domain0Memory(_ commandLine: String) -> CheckResult {
+        let option = commandLine.split(whereSeparator: \.isWhitespace).last { word in
+            word.hasPrefix("dom0_mem=") && word.dropFirst("dom0_mem=".count).split(separator: ",").contains { !$0.hasPrefix("min:") }
+        }
+        return option.map { .passed(.domain0Memory, "Xen was booted with \($0).") } ?? .failed(.domain0MemoryNotFixed)
+    }
+
+    func bridge() async -> CheckResult {
+        let folder = "\(server.root)/sys/class/net"
+        var bridges = SystemFile.names(in: folder, limit: Self.mostNames).filter { SystemFile.exists("\(folder)/\($0)/bridge") }
+        let openVSwitch = "\(server.root)/usr/bin/ovs-vsctl"
+        if SystemFile.exists(openVSwitch) {
+            let output = await calls.output(of: openVSwitch, ["--timeout=5", "list-br"])
+            bridges += String(decoding: output.bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+        }
+        // The flag counts, not the carrier. A bridge for guests alone has no carrier until the first guest starts.
+        let up = bridges.filter { name in
+            let flags = SystemFile.text("\(folder)/\(name)/flags").flatMap { Int($0.dropFirst(2).prefix(while: \.isHexDigit), radix: 16) }
+            return (flags ?? 0) & 1 == 1
+        }
+        guard !up.isEmpty else {
+            return bridges.isEmpty ? .failed(.noBridge) : .failed(.bridgeDown, "No bridge is up. Down: \(bridges.joined(separator: ", ")).")
+        }
+        return .passed(.bridge, up.count == 1 ? "The bridge \(up[0]) is up." : "The bridges \(up.joined(separator: ", ")) are up.")
+    }
+
+    /// The kernel lets the error grow to 16 s unless an NTP client corrects it. The flag STA_UNSYNC would not do: chrony may leave it set.
+    func clock() -> CheckResult {
+        guard let error = server.clockError() else { return .failed(.clockUnreadable) }
+        return error < .seconds(16) ? .passed(.clock, "The clock is synchronised.") : .failed(.clockNotSynchronised)
+    }
+
+    /// Looks at the running process, because a changed setting takes effect only at its next start.
+    func consoleLogs() async -> CheckResult {
+        let folder = "\(server.root)/proc"
+        let commands = await calls.run(folder) {
+            SystemFile.names(in: folder, limit: Self.mostNames).filter { Int($0) != nil }
+                .filter { SystemFile.text("\(folder)/\($0)/comm") == "xenconsoled\n" }
+                .map { (SystemFile.text("\(folder)/\($0)/cmdline") ?? "").split(separator: "\0") }
+        }
+        guard let commands, !commands.isEmpty else {
+            return .failed(.consoleLogsOff, "xenconsoled does not run.", fix: "Look at `systemctl status xen`, then reboot the server.")
+        }
+        for words in commands {
+            let options = words.map(String.init) + zip(words, words.dropFirst()).map { "\($0)=\($1)" }
+            if let option = options.first(where: ["--log=guest", "--log=all"].contains) {
+                return .passed(.consoleLogs, "xenconsoled runs with \(option).")
+            }
+        }
+        return .failed(.consoleLogsOff)
+    }
+
+    func shutdown() async -> CheckResult {
+        // The folder exists only if systemd runs the computer: sd_booted(3).
+        guard SystemFile.exists("\(server.root)/run/systemd/system") else { return .skipped(.shutdown, "The server does not run systemd.") }
+        let output = await calls.output(of: "\(server.root)/usr/bin/systemctl", ["is-active", "ovm-guests.service"])
+        guard output.failure == nil else { return .failed(.shutdownUnitInactive) }
+        return .passed(.shutdown, "ovm-guests.service is active. It shuts the guests down before the server goes down.")
+    }
+}

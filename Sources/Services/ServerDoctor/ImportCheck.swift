@@ -1,0 +1,38 @@
+import AgentPorts
+import APIDocuments
+import DiskImages
+import PoolModel
+import ServerEnvironment
+
+/// Imports a tiny image and makes a first-boot image, with the same code as a real import.
+enum ImportCheck {
+    /// One block of a raw image.
+    private static let content = String(repeating: "ovm doctor test\n", count: 256)
+
+    static func run() async -> CheckResult {
+        var limits = ImageLimits()
+        limits.pause = limits.inspection
+        let tool = DiskImageTool(limits: limits)
+        var fault = ServerFault.importFails
+        do throws(VolumeError) {
+            let folder = try TemporaryFolder([("image", content)], later: ["disk", "first-boot"])
+            defer { withExtendedLifetime(folder) {} }
+            let (image, disk) = ("\(folder.path)/image", "\(folder.path)/disk")
+            for member in try await tool.inspect(image, name: "the test image").members {
+                try await tool.convert(member, of: image, to: disk) { _ in }
+            }
+            guard SystemFile.text(disk)?.utf8.starts(with: content.utf8) == true else {
+                throw VolumeError(.other, "The imported disk differs from the test image.")
+            }
+            fault = .firstBootFails
+            try await tool.writeFirstBoot(FirstBoot(hostName: "doctor"), to: "\(folder.path)/first-boot")
+        } catch {
+            let packages = fault == .importFails ? "qemu-utils bubblewrap" : "xorriso bubblewrap"
+            return .failed(
+                fault, "\(fault.cause) \(error.message)",
+                fix: "Run `apt-get install \(packages)`. The sandbox also needs space in /tmp, and the right to make namespaces and mounts."
+            )
+        }
+        return .passed(.importSandbox, "A test image was imported, and a first-boot image was made.")
+    }
+}

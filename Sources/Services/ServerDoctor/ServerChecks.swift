@@ -1,0 +1,62 @@
+package import APIDocuments
+package import PoolModel
+package import ServerEnvironment
+
+/// The checks that `ovm doctor`, bootstrap, join and the agent share. These are all checks but that of the ports.
+package struct ServerChecks: Sendable {
+    let hypervisor: HypervisorKind
+    private let directory: DataDirectory
+    private let server: ThisServer
+    private let host: HostChecks
+    private let storage: StorageCheck
+
+    package init(_ server: ThisServer, hypervisor: HypervisorKind, directory: DataDirectory) {
+        self.init(server, hypervisor: hypervisor, directory: directory, calls: BoundedCalls())
+    }
+
+    init(_ server: ThisServer, hypervisor: HypervisorKind, directory: DataDirectory, calls: BoundedCalls) {
+        self.server = server
+        self.hypervisor = hypervisor
+        self.directory = directory
+        host = HostChecks(server: server, calls: calls)
+        storage = StorageCheck(server: server, calls: calls)
+    }
+
+    /// Runs checks. Each step has a time limit.
+    ///
+    /// - Parameter repositories: nil if they are unknown.
+    package func run(_ checks: [ServerCheck] = ServerCheck.allCases, repositories: [RepositoryPlace]?) async -> [CheckResult] {
+        var xen: ThisServer.Xen?
+        var results: [CheckResult] = []
+        for check in checks where check != .ports {
+            if hypervisor == .simulated, ![.importSandbox, .storage].contains(check) {
+                results.append(.skipped(check, "The hypervisor is simulated."))
+            } else if hypervisor == .xen, !server.isRoot, ![.bridge, .clock, .storage].contains(check) {
+                results.append(.skipped(check, "The check needs root. Run `sudo ovm doctor`."))
+            } else {
+                if xen == nil, [.xen, .domain0Memory, .consoleLogs, .shutdown].contains(check) { xen = await host.askXen() }
+                results += await run(check, xen, repositories)
+            }
+        }
+        return results
+    }
+
+    private func run(_ check: ServerCheck, _ xen: ThisServer.Xen?, _ repositories: [RepositoryPlace]?) async -> [CheckResult] {
+        switch (check, xen) {
+        case (.xen, .running(let version, _)): return [.passed(.xen, "Xen \(version) answers.")]
+        case (.xen, .unavailable(let cause, let fix)): return [.failed(.xenUnavailable, cause, fix: fix)]
+        case (.domain0Memory, .running(_, let commandLine)): return [HostChecks.domain0Memory(commandLine)]
+        case (.consoleLogs, .running): return [await host.consoleLogs()]
+        case (.shutdown, .running): return [await host.shutdown()]
+        case (.bridge, _): return [await host.bridge()]
+        case (.clock, _): return [host.clock()]
+        case (.importSandbox, _): return [await ImportCheck.run()]
+        case (.storage, _):
+            let own = await storage.dataDirectory(directory.path)
+            guard let repositories else { return [own] }
+            return [own] + (await storage.repositories(repositories))
+        case (.xen, nil), (.domain0Memory, _), (.consoleLogs, _), (.shutdown, _), (.ports, _):
+            return [.skipped(check, "The check needs Xen.")]
+        }
+    }
+}

@@ -1,0 +1,139 @@
+import APIDocuments
+import Foundation
+import PoolModel
+import ServerEnvironment
+import Testing
+
+@testable import ServerDoctor
+
+@Suite("The checks of a server")
+struct ServerChecksTests {
+    @Test("a healthy server passes each check, with a real import")
+    func passes() async throws {
+        let fake = try FakeServer()
+
+        let results = await fake.run(repositories: [try fake.repository("main", 1)])
+
+        #expect(results.allSatisfy { $0.status == .passed }, "\(results)")
+        #expect(Set(results.map(\.check)) == Set(ServerCheck.allCases).subtracting([.ports]))
+        #expect(try FileManager.default.contentsOfDirectory(atPath: "\(fake.root)/main") == [".ovm-repository"])
+    }
+
+    @Test("a check that does not apply is skipped: without Xen, without root, and with a simulated hypervisor")
+    func skips() async throws {
+        let fake = try FakeServer()
+        fake.server.xen = { .unavailable(cause: "No Xen.", fix: nil) }
+        let withoutXen = await fake.words(.xen, .domain0Memory, .consoleLogs, .shutdown, .bridge)
+        fake.server.isRoot = false
+        let withoutRoot = await fake.words(.xen, .importSandbox, .clock)
+        fake.hypervisor = .simulated
+
+        #expect(withoutXen == ["xen-unavailable", "skipped", "skipped", "skipped", "passed"])
+        #expect(withoutRoot == ["skipped", "skipped", "passed"])
+        #expect(
+            await fake.words(.xen, .bridge, .clock, .storage, repositories: []) == ["skipped", "skipped", "skipped", "passed", "skipped"])
+    }
+
+    @Test(
+        "Domain-0's memory is fixed by a size or a maximum",
+        arguments: [
+            ("dom0_mem=1G", true), ("a dom0_mem=min:1G,max:2G b", true), ("dom0_mem=min:1G", false), ("dom0_mem=", false), ("", false),
+        ])
+    func readsCommandLine(line: String, isFixed: Bool) { #expect(HostChecks.domain0Memory(line).status == (isFixed ? .passed : .failed)) }
+
+    @Test("a bridge of Linux or of Open vSwitch must exist and be up")
+    func findsBridges() async throws {
+        let fake = try FakeServer()
+        try fake.write("sys/class/net/xenbr0/flags", "0x1002\n")
+        let down = await fake.words(.bridge)
+        try fake.remove("sys/class/net/xenbr0")
+        try fake.write("sys/class/net/ovs0/flags", "0x1043\n")
+        let none = await fake.words(.bridge)
+        try fake.program("usr/bin/ovs-vsctl", "echo ovs0")
+
+        #expect(down + none + (await fake.words(.bridge)) == ["bridge-down", "no-bridge", "passed"])
+    }
+
+    @Test("the clock, the console logs and the unit for the shutdown fail with their codes")
+    func failsWithCodes() async throws {
+        let fake = try FakeServer()
+        fake.server.clockError = { .seconds(16) }
+        try fake.write("proc/7/cmdline", "xenconsoled\0--log=hv\0")
+        try fake.program("usr/bin/systemctl", "exit 3")
+        let failed = await fake.words(.clock, .consoleLogs, .shutdown)
+        fake.server.clockError = { nil }
+        try fake.write("proc/7/cmdline", "xenconsoled\0--log\0all\0")
+        try fake.remove("run/systemd")
+
+        #expect(failed == ["clock-not-synchronised", "console-logs-off", "shutdown-unit-inactive"])
+        #expect(await fake.words(.clock, .consoleLogs, .shutdown) == ["clock-unreadable", "passed", "skipped"])
+    }
+
+    @Test("a repository fails if it is damaged or not mounted, and that of another server is skipped")
+    func triesRepositories() async throws {
+        let fake = try FakeServer()
+        let places = [
+            try fake.repository("damaged", 1), try fake.repository("nfs/main", 2, isMarked: false),
+            try fake.repository("nfs2", 3, isMarked: false),
+        ]
+        try fake.write("damaged/.ovm-repository", "?")
+        try fake.write("etc/fstab", "nas:/a \(fake.root)/nfs/ nfs defaults 0 0\n")
+
+        let results = await fake.run([.storage], repositories: places)
+
+        #expect(results.map(\.status) == [.passed, .failed, .failed, .skipped])
+        #expect(FailedChecks(results) == FailedChecks(codes: ["repository-unwritable"], repositories: places.prefix(2).map(\.identity)))
+    }
+
+    @Test("a data directory that takes no file fails")
+    func triesDataDirectory() async throws {
+        let fake = try FakeServer()
+        try fake.write("data", "a file")
+
+        #expect(await fake.words(.storage) == ["data-directory-unusable"])
+    }
+
+    @Test("storage that hangs fails after the time limit, again and again")
+    func survivesHanging() async throws {
+        let fake = try FakeServer()
+        let place = try fake.repository("main", 1)
+        fake.calls = BoundedCalls(limit: .milliseconds(20))
+        let gate = DispatchSemaphore(value: 0)
+        defer { gate.signal() }
+        // This call holds the thread of the repository, as a call to a dead NFS server does.
+        let hung = await fake.calls.run("\(place.identity)") { gate.wait() } == nil
+
+        for _ in 0..<3 { #expect(await fake.words(.storage, repositories: [place]).last == "repository-unwritable") }
+        #expect(hung)
+    }
+
+    @Test("the report adds the faults that only the agent has")
+    func addsFaultsOfAgent() {
+        let own: [CheckResult] = [.passed(.importSandbox, ""), .failed(.noBridge)]
+
+        let report = DoctorReport(own, agent: ["import-fails", "no-bridge"].map { FailedCheckDocument(code: $0) })
+
+        #expect(report.checks.map(\.code) == ["no-bridge", nil, "import-fails"])
+        #expect(report.names == ["bridge", "import-sandbox"])
+    }
+
+    @Test("the agent repeats only failed checks soon, and that of the storage when the repositories change")
+    func schedules() {
+        var schedule = CheckSchedule()
+        let start = ContinuousClock.now
+        let later = start + CheckSchedule.retry
+        let place = RepositoryPlace(kind: .folder, location: "/OVS", identity: UniqueIdentifier(high: 1, low: 1))
+        #expect(schedule.due(at: start, repositories: []) == ServerCheck.allCases)
+
+        schedule.record([.failed(.noBridge)], of: ServerCheck.allCases, at: start, repositories: [])
+        #expect(schedule.due(at: start + .seconds(5), repositories: []).isEmpty)
+        #expect(schedule.due(at: start + .seconds(5), repositories: [place]) == [.storage])
+        #expect(schedule.due(at: later, repositories: []) == [.bridge])
+
+        schedule.record([.passed(.bridge, "")], of: [.bridge], at: later, repositories: [])
+        #expect(schedule.failures.isEmpty && schedule.due(at: later + CheckSchedule.retry, repositories: []).isEmpty)
+    }
+
+    @Test("the pool accepts the code of each fault")
+    func hasValidCodes() { #expect(FailedChecks(codes: ServerFault.allCases.map(\.rawValue)).isWellFormed) }
+}
