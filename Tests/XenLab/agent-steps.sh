@@ -5,12 +5,16 @@
 set -u
 . "$(dirname "${BASH_SOURCE[0]}")/settings.sh"
 cd "$lab" || exit 1
+. ./polling.sh
 
-BOUND=${BOUND:-600}
-# The time limit for waiting in a step, in seconds. Idle machines need a tenth of it.
-PATIENCE=${PATIENCE:-120}
+# The time limits only end a run that hangs, and that is a failure. They are for the whole script, and for one wait in a step, in seconds.
+BOUND=${BOUND:-7200}
+PATIENCE=${PATIENCE:-600}
+export LIFE=$((BOUND + 2 * PATIENCE))
+# The times of Raft in agent.json, in milliseconds. The agent's own (50 and 250) are for servers that are fifty times faster than these.
+HEARTBEAT=${HEARTBEAT:-500} ELECTION=${ELECTION:-4000}
 export TIMEOUT=$((PATIENCE + 60))
-# 1: runs only the most important steps. It is no failure if the time ends before they do.
+# 1: runs only the most important steps.
 SHORT=${SHORT:-0}
 work=$(mktemp -d)
 failures=0
@@ -18,7 +22,7 @@ failures=0
 server=1
 
 skip() {
-  echo "Xen is not tested: $*"
+  not_tested "$*"
   rm -rf "$work"
   exit 77
 }
@@ -35,14 +39,10 @@ done
 # step NAME BODY: runs the commands of BODY, which must succeed. Prints the last line of their output.
 step() {
   local output status from took
-  if [ $SECONDS -ge "$BOUND" ] && [ "$SHORT" = 1 ]; then
-    echo "skipped          $1: the time limit of $BOUND s is over"
-    return
-  fi
   if [ $SECONDS -ge "$BOUND" ]; then
     echo "FAIL  $SECONDS s  $1: the time limit of $BOUND s for all steps is over"
     failures=$((failures + 1))
-    return
+    exit 1
   fi
   from=$(date +%s.%N)
   output=$(set -e; eval "$2" 2>&1)
@@ -67,10 +67,10 @@ needs() {
 }
 # until_true SECONDS COMMAND: repeats the command until it succeeds.
 until_true() {
-  local end=$((SECONDS + $1))
+  local end=$((SECONDS + $1)) asked=$EPOCHREALTIME
   until eval "$2" >/dev/null 2>&1; do
     [ $SECONDS -lt $end ] || { echo "gave up after $1 s on: $2"; eval "$2" || true; return 1; }
-    sleep 0.3
+    give_way
   done
 }
 # pool ARGUMENTS: runs the client on this machine, where it is fast. A server that is busy with a guest may exceed the client's time limit.
@@ -148,6 +148,8 @@ kill_agent() { in_dom0 "-${1:-$server}" "kill -KILL $(agent "${1:-$server}"); un
 
 finish() {
   local id
+  # A signal must not leave the servers running.
+  trap '' INT TERM
   if [ $failures -gt 0 ]; then
     for id in $servers; do
       echo "The last log lines of the agent of server $id:"
@@ -159,10 +161,8 @@ finish() {
   rm -rf "$work"
 }
 trap finish EXIT
-trap 'exit 1' INT
-# A short run that is stopped at its time limit succeeds if no step has failed.
-trap 'echo "The run was stopped after $SECONDS s, with $failures failures."; [ "$SHORT" = 1 ] && [ $failures = 0 ]; exit' TERM
-cp guests.sh "$SHARE/"
+trap 'echo "FAIL  The run was stopped after $SECONDS s."; exit 1' INT TERM
+cp guests.sh polling.sh "$SHARE/"
 
 # The steps call the program `ovm` in Domain-0. run-binary.sh uses the name of the file.
 if [ "${program##*/}" != ovm ]; then
@@ -173,12 +173,18 @@ fi
 
 # The storage roots of every server.
 roots=(--storage-root /disk --storage-root /dev)
+# slow_down SERVER: writes the times of Raft into the server's agent.json.
+slow_down() {
+  local timing="\"timing\": {\"heartbeatMilliseconds\": $HEARTBEAT, \"electionMilliseconds\": $ELECTION},"
+  in_dom0 "-$1" "sed -i '1s/^{/{$timing/' /var/lib/ovm/agent.json; grep -q electionMilliseconds /var/lib/ovm/agent.json"
+}
 # found: creates a pool on server 1. The client on this machine can reach the pool's query port.
 found() {
   in_dom0 -1 "truncate -s 8M /disk/pv.img
     ovm pool bootstrap --name lab --address 10.77.0.1:8899 --query 10.77.0.1:4443 ${roots[*]} --no-start" \
     | tee "$work/founding"
   grep -q "^This server runs Xen 4.17.*\.$" "$work/founding"
+  slow_down 1
   ./dom0.sh 1 "cat /var/lib/ovm/pool.json" | sed "s/10\.77\.0\.1:4443/localhost:$((BASE_PORT + 101))/" > "$work/pool.json"
   chmod 600 "$work/pool.json"
   head -1 "$work/founding"
@@ -213,6 +219,7 @@ joins() {
   token=$(pool pool token create -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["token"])')
   # A master on a busy machine may not answer in time. Nothing has changed then.
   in_dom0 "-$1" "until_true $PATIENCE \"echo $token | ovm pool join --address 10.77.0.$1:8899 --query 10.77.0.$1:4443 ${roots[*]} --no-start\""
+  slow_down "$1"
   start_agent "$1"
   until_true $PATIENCE "reachable $1"
 }
@@ -225,8 +232,10 @@ runs() { in_dom0 "-$1" "case \$(state $2) in '' | *[pscd]*) exit 1 ;; esac"; }
 # one_at_most NAME FROM TO: checks that the machine never runs on both servers, until the file "moving" is deleted. It asks the target
 # first, because the source must have stopped before the target runs.
 one_at_most() {
+  local asked=$EPOCHREALTIME
   while [ -e "$work/moving" ]; do
     if runs "$3" "$1" && runs "$2" "$1"; then echo "it runs on xen$3 while it runs on xen$2" >> "$work/both"; fi
+    give_way
   done 2>/dev/null
 }
 # moves NAME [OPTIONS]: migrates the machine to the other server, where its guest must continue. Runs the command in $arrived as soon as the

@@ -80,6 +80,8 @@ start() {
   xen+=" ucode=no edd=off edid=no dom0_mem=${DOM0_MEMORY}M,max:${DOM0_MEMORY}M dom0_max_vcpus=$CPUS ${XEN_ARGUMENTS:-}"
   local dom0="console=hvc0 quiet mitigations=off random.trust_cpu=on lab.id=$id ${DOM0_ARGUMENTS:-}"
 
+  local ports="hostfwd=tcp:127.0.0.1:$((BASE_PORT + id))-:2222,hostfwd=tcp:127.0.0.1:$((BASE_PORT + 100 + id))-10.77.0.$id:4443"
+
   # cache=unsafe skips flushes. Written data survives the end of QEMU, and the tests need no more.
   date +%s.%N > "$own.started"
   timeout --kill-after=10 "$LIFE" qemu-system-x86_64 -name "xen$id" -pidfile "$own.pid" \
@@ -87,7 +89,7 @@ start() {
     -nodefaults -no-user-config -display none -vga none -no-reboot \
     -kernel "$IMAGE/xen" -append "$xen" -initrd "$IMAGE/vmlinux $dom0,$initrd" \
     -serial "file:$own.log" -monitor "unix:$own.monitor,server=on,wait=off" \
-    -netdev "user,id=control,restrict=on,hostfwd=tcp:127.0.0.1:$((BASE_PORT + id))-:2222,hostfwd=tcp:127.0.0.1:$((BASE_PORT + 100 + id))-:4443" \
+    -netdev "user,id=control,restrict=on,$ports" \
     -device "virtio-net-pci,netdev=control,mac=52:54:00:77:00:$(printf %02x "$id"),romfile=" \
     -netdev "socket,id=lab,udp=127.0.0.1:$switch_port,localaddr=127.0.0.1:$((switch_port + id))" \
     -device "virtio-net-pci,netdev=lab,mac=52:54:00:77:01:$(printf %02x "$id"),romfile=,host_mtu=$MTU" \

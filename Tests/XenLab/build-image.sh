@@ -13,10 +13,10 @@ set -euo pipefail
 . "$(dirname "$0")/settings.sh"
 
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
-  busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios
+  busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
   libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 thin-provisioning-tools xfsprogs)
 # Dependencies that only installation scripts need. The image uses no file of them.
-unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|ipxe-qemu|media-types|ucf|sensible-utils|mawk)$'
+unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|ipxe-qemu|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
 say() { echo "[$(date +%T)] $*"; }
 
@@ -171,6 +171,8 @@ for tool in ls read write list rm watch exists chmod; do copy /usr/bin/xenstore-
 for tool in xl xentop xenconsole xen-diag; do ln -sf $xen/bin/$tool "$into/usr/sbin/$tool"; done
 mkdir -p "$into$xen/boot"
 cp "$root$xen/boot/hvmloader" "$into$xen/boot/"
+mkdir -p "$into/usr/lib/grub-xen"
+cp "$root"/usr/lib/grub-xen/grub-{x86_64-xen,i386-xen_pvh}.bin "$into/usr/lib/grub-xen/"
 
 # Libraries for a Swift program with a static standard library, and for the agent at run time.
 for name in libc.so.6 libm.so.6 libdl.so.2 libpthread.so.0 librt.so.1 libutil.so.1 libresolv.so.2 libnss_files.so.2 \

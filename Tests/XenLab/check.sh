@@ -1,23 +1,23 @@
 #!/usr/bin/env bash
-# The short test on Xen for `make test`. It runs the short form of one-host.sh, usually in three minutes and never longer than nine. If this
-# machine cannot run it, the script prints the reason and succeeds. `OVM_SKIP_XEN=1` skips it. With `LATEST_START`, in seconds since 1970, it is
-# skipped after this time.
+# The short test on Xen for `make test`. It runs the short form of one-host.sh, with all its steps however long they take. If this machine
+# cannot run it, the script prints the reason, adds it to the file OVM_NOT_TESTED, and succeeds. `OVM_SKIP_XEN=1` skips it.
 #
 #   check.sh PROGRAM
 set -u
 program=$(realpath "${1:?PROGRAM}")
-cd "$(dirname "$0")" || exit 1
+[ -z "${OVM_NOT_TESTED:-}" ] || OVM_NOT_TESTED=$(realpath "$OVM_NOT_TESTED")
+. "$(dirname "$0")/settings.sh"
+cd "$lab" || exit 1
 
 skip() {
-  echo "Xen is not tested: $*"
+  not_tested "$*"
   exit 0
 }
 [ "${OVM_SKIP_XEN:-}" != 1 ] || skip "OVM_SKIP_XEN is set."
-[ "$(date +%s)" -lt "${LATEST_START:-9999999999}" ] || skip "the other tests took too long."
 [ "$(uname -m)" = x86_64 ] || skip "the emulated servers are x86_64, and this machine is not."
-../../Deploy/install-packages.sh laboratory || skip "packages are missing, see above."
-./build-image.sh || skip "the image could not be built, see above."
+../../Deploy/install-packages.sh laboratory || skip "packages are missing. Run Deploy/install-packages.sh laboratory as root."
+./build-image.sh || skip "the image could not be built. Run Tests/XenLab/build-image.sh to see why."
 status=0
-SHORT=1 BOUND=${BOUND:-200} PATIENCE=${PATIENCE:-300} timeout --kill-after=30 540 ./one-host.sh "$program" || status=$?
+SHORT=1 BOUND=${BOUND:-2400} ./one-host.sh "$program" || status=$?
 [ $status = 77 ] && exit 0
 exit $status

@@ -1,12 +1,14 @@
 # Functions about guests, for scripts in Domain-0. smoke.sh and the other scripts copy this file to /host.
 
+. /host/polling.sh
+
 # until_true SECONDS COMMAND...: repeats the command until it succeeds.
 until_true() {
-  local end=$((SECONDS + $1))
+  local end=$((SECONDS + $1)) asked=$EPOCHREALTIME
   shift
   until eval "$*"; do
     [ $SECONDS -lt $end ] || { echo "gave up on: $*"; xl list; return 1; }
-    sleep 0.25
+    give_way
   done
 }
 # console NAME: prints the path of the console's log. After a migration the log may have a temporary name.

@@ -5,9 +5,9 @@
 #   hvm.sh PROGRAM [PICTURE]     exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why
 #
 # RESTRICTED=0 lets the device model run as root (dm_restrict). It can then also write the guest's screen to the PNG file PICTURE.
-# BOUND (1800) is the time limit for all steps, in seconds. Each step is printed with its own time and the total time.
+# Each step is printed with its own time and the total time.
 export HVM=1 MEMORY=${MEMORY:-1536} DOM0_MEMORY=${DOM0_MEMORY:-512}
-BOUND=${BOUND:-1800} PATIENCE=${PATIENCE:-480} RESTRICTED=${RESTRICTED:-1}
+RESTRICTED=${RESTRICTED:-1}
 program=$(realpath "${1:?PROGRAM}")
 picture=$(realpath -m "${2:-$PWD/hvm-screen.png}")
 servers="1 2"

@@ -4,8 +4,7 @@
 #
 #   one-host.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why
 #
-# BOUND (600) is the time limit for all steps, in seconds. SHORT=1 skips some steps. Each step is printed with its own time and the total
-# time.
+# SHORT=1 runs only the most important steps. Each step is printed with its own time and the total time.
 program=$(realpath "${1:?PROGRAM}")
 servers=1
 . "$(dirname "$0")/agent-steps.sh"
@@ -165,12 +164,27 @@ long "PVH: paused and unpaused" 'pool vm pause pvh; becomes pvh Paused; pool vm 
 long "PVH: rebooted" 'a=$(domain pvh); pool vm reboot pvh; becomes pvh Running; b=$(domain pvh); [ "$a" != "$b" ]; echo "domain $a, then $b"'
 step "PVH: stopped" 'in_dom0 "until_true $PATIENCE counts pvh"; pool vm stop pvh; becomes pvh PoweredOff; is_true pvh'
 
+# with_grub TYPE: a machine without a kernel runs the grub.cfg of its own disk. A kernel would take minutes to load there.
+with_grub() {
+  mkdir -p "$work/grub/boot/grub"
+  printf 'echo GUEST has a grub.cfg\nsleep 7200\n' > "$work/grub/boot/grub/grub.cfg"
+  mkfs.ext2 -q -F -d "$work/grub" "$work/grub.img" 2M
+  ./copy-in.sh 1 "$work/grub.img" /disk
+  printf 'name = "grub-%s"\ntype = "%s"\nmemory = 112\ndisk = ["/disk/grub.img,raw,xvda,w"]\n' "$1" "$1" > "$work/grub.cfg"
+  pool vm create -f "$work/grub.cfg"
+  pool vm start "grub-$1"
+  in_dom0 "until_true $PATIENCE \"shows grub-$1 'GUEST has a grub.cfg'\""
+  pool vm stop "grub-$1" --force
+}
+long "PV: GRUB reads the machine's disk" 'with_grub pv'
+long "PVH: GRUB reads the machine's disk" 'with_grub pvh'
+
 step "an unmanaged domain is counted, not touched" '
   a=$(pool server show xen1 -o json | python3 -c "import json, sys; print(json.load(sys.stdin)[\"facts\"][\"reservedMemoryMiB\"])")
   in_dom0 "xl create -q \$(guest foreign pv)"
   until_true $PATIENCE "pool server show xen1 -o json | python3 -c \"import json, sys; sys.exit(json.load(sys.stdin)[\\\"facts\\\"][\\\"reservedMemoryMiB\\\"] < $a + 128)\""
   in_dom0 "until_true $PATIENCE counts foreign; xl destroy foreign"'
-# A short run may have skipped the step that stops a machine.
+# A short run lacks the step that stops a machine.
 step "everything is deleted" 'for name in $(pool vm ls -o name); do
     rests $name
     case $(of $name status) in Running | Paused) pool vm stop $name --force ;; esac

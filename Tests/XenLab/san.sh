@@ -4,11 +4,9 @@
 #   san.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why
 #
 # Server 2 finds two of the disks in another order, as real servers do. So /dev/sda is the same disk on both servers, and /dev/sdc is not.
-# BOUND (900) is the time limit for all steps, in seconds.
 program=$(realpath "${1:?PROGRAM}")
 servers="1 2"
 export SAN=3
-BOUND=${BOUND:-900}
 . "$(dirname "$0")/agent-steps.sh"
 
 # on_disk NAME DEVICE: creates a machine with this disk.

@@ -31,7 +31,7 @@ here() {
 }
 trap './boot.sh down' EXIT
 
-cp guests.sh "$SHARE/"
+cp guests.sh polling.sh "$SHARE/"
 ./boot.sh up 2 || exit 1
 ./boot.sh ps
 

@@ -3,14 +3,13 @@
 #
 #   storage.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why
 #
-# BOUND (900) is the time limit for all steps, in seconds. Each step is printed with its own time and the total time.
+# Each step is printed with its own time and the total time.
 #
 # Three repositories go through the same steps: `thin` is the thin pool. `fast` is a folder on NFS whose file server can clone files,
 # because it has XFS. `slow` is a folder on NFS whose file server has ext4 and can only copy. The server mounts both from itself.
 program=$(realpath "${1:?PROGRAM}")
 servers=1
 export SPARE=2048
-BOUND=${BOUND:-900}
 . "$(dirname "$0")/agent-steps.sh"
 roots+=(--storage-root /nfs)
 unit=../../Deploy/ovm-agent.service

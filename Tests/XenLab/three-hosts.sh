@@ -8,7 +8,7 @@
 #
 #   three-hosts.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why
 #
-# BOUND (600) is the time limit for all steps, in seconds. Each step is printed with its own time and the total time.
+# Each step is printed with its own time and the total time.
 program=$(realpath "${1:?PROGRAM}")
 servers="1 2 3"
 . "$(dirname "$0")/agent-steps.sh"

@@ -5,11 +5,9 @@
 #
 #   two-hosts.sh PROGRAM     exit status 0: success; 1: a step failed; 77: this machine cannot run the test, and the output says why
 #
-# THOROUGH=1 adds a migration after each failure. BOUND (900) is the time limit for all steps, in seconds. Each step is printed with its own
-# time and the total time.
+# THOROUGH=1 adds a migration after each failure. Each step is printed with its own time and the total time.
 program=$(realpath "${1:?PROGRAM}")
 servers="1 2"
-BOUND=${BOUND:-900}
 . "$(dirname "$0")/agent-steps.sh"
 
 # MiB per second. A machine of 112 MiB then needs half a minute, which is enough time for a failure.
