@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web screenshots demo demo-once bench bench-peers soak simulate man completions install proto test-sanitize fuzz clean
+.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web screenshots demo demo-once bench bench-peers bench-xen soak simulate package test-unit test-server proto test-sanitize fuzz clean
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
@@ -57,7 +57,7 @@ test-alerts: ## Test the alerts for Prometheus, if promtool is installed (Debian
 test-xl: release ## Compare how ovm and xl read disks and vm.cfg files (needs libxen-dev, no Xen)
 	OVM_BINARY=$(OVM) Tests/XlComparison/compare-readers.py
 
-test-xen: release ## Test the agent on real Xen in emulated servers, 15 to 45 minutes (THOROUGH=1: all steps, one by one)
+test-xen: release ## Test the agent on real Xen in emulated servers, 15 to 45 minutes (THOROUGH=1: some more steps)
 	Deploy/install-packages.sh laboratory
 	Tests/XenLab/build-image.sh
 	THOROUGH=$(THOROUGH) Tests/XenLab/all-hosts.sh $(OVM)
@@ -102,6 +102,11 @@ bench-peers: release ## Measure the writes and reads of ovm and of etcd at the s
 	Deploy/install-packages.sh peers
 	Tests/Benchmarks/bench.py $(OVM) --peers --json .build/bench-peers.json
 	Tests/Benchmarks/placement.py --peers --json .build/bench-placement.json
+
+bench-xen: release ## Measure starts, stops and migrations with ovm and with xl, on real Xen in emulated servers
+	Deploy/install-packages.sh laboratory
+	Tests/XenLab/build-image.sh
+	Tests/XenLab/bench.sh $(OVM)
 
 soak: deps ## Kill agents under load, and check that no acknowledged write is lost (KILLS=2000)
 	$(BUILD_TESTS)

@@ -14,7 +14,7 @@ case $purpose in
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   pages) packages=(python3-pip) ;;
   # For Tests/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
-  laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux) ;;
+  laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl) ;;
   # For Tests/Benchmarks; peers has what we compare with, too. nginx, qemu-utils and the last three are for the storage. Debian also starts
   # nginx as a service: `systemctl disable --now nginx` ends that.
   benchmarks) packages=(wrk python3 nginx curl qemu-utils bubblewrap xfsprogs) ;;

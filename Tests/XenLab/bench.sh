@@ -1,0 +1,146 @@
+#!/usr/bin/env bash
+# Measures what ovm adds to Xen's own time: `make bench-xen`. `xl` and `ovm` take turns on the same two emulated servers, with the same PVH
+# guest. The script prints each time, and then the medians with their ratio.
+#
+#   bench.sh PROGRAM     exit status 0: measured; 1: a step failed; 77: this machine cannot run it, and the output says why
+#
+#   start     until the domain runs unpaused
+#   migrate   until the domain runs on the other server, and is gone from the first one; to the other server and back
+#   stop      until the guest has shut down, and its domain is gone
+#   ten       until ten domains run unpaused that were started at once
+#
+# - `xl` is timed inside Domain-0. `ovm` is timed from the start of its client on this machine, as an operator would use it.
+# - The agents are frozen during the turns of `xl`, so that its times have nothing of ovm.
+# - `xl migrate` encrypts with ssh. Domain-0 has none, so socat encrypts with TLS, as ovm does.
+#
+# Each tool has ROUNDS (3) turns, and migrates in MIGRATIONS (1) of them. Then it has CROWDS (1) turns with ten guests. Run nothing else on
+# this machine meanwhile: a change of its load changes the ratios.
+program=$(realpath "${1:?PROGRAM}")
+servers="1 2"
+export MEMORY=${MEMORY:-1920} DOM0_MEMORY=${DOM0_MEMORY:-512}
+. "$(dirname "$0")/agent-steps.sh"
+
+# The guests have the least weight. Otherwise the boot of a guest would count for the tool that still works beside it.
+settings='cpu_weight = 1
+vif = ["bridge=xenbr0"]'
+crowd=$(echo crowd{0..9})
+
+# note WHAT TOOL FROM TO: stores a time. FROM and TO are values of EPOCHREALTIME.
+note() {
+  local milliseconds=$(((${4/[.,]/} - ${3/[.,]/}) / 1000))
+  echo "$1 $2 $milliseconds" >> "$work/times"
+  printf '%s %d ms  ' "$1" $milliseconds
+}
+# with_xl WHAT SERVER COMMANDS, with_ovm WHAT ARGUMENT...: run and time one operation.
+with_xl() {
+  local times
+  times=$(in_dom0 "-$2" "from=\$EPOCHREALTIME; { $3; } >&2; echo; echo \$from \$EPOCHREALTIME") || { echo "$times"; return 1; }
+  # shellcheck disable=SC2046
+  note "$1" xl $(tail -1 <<<"$times")
+}
+with_ovm() {
+  local from=$EPOCHREALTIME
+  pool vm "${@:2}" > "$work/output" || { cat "$work/output"; return 1; }
+  note "$1" ovm "$from" "$EPOCHREALTIME"
+}
+agents() { for id in $servers; do in_dom0 "-$id" "kill -$1 $(agent "$id")"; done; }
+thaw() {
+  agents CONT
+  # The write needs a master, and both servers.
+  until_true $PATIENCE "pool vm tag set guest thawed $SECONDS && reachable 1 && reachable 2"
+}
+# boots NAME: waits until a new guest counts on server 1.
+boots() { in_dom0 -1 "until_true $PATIENCE counts $1"; }
+forget_console() { in_dom0 -1 "rm -f /var/log/xen/console/guest-$1*.log"; }
+send() { echo "xl migrate -s '' own 'socat -t60 -b262144 - OPENSSL:10.77.0.$1:8003,verify=0'"; }
+migrates() { [ "$round" -le "${MIGRATIONS:-1}" ]; }
+
+turn_of_xl() {
+  agents STOP
+  forget_console own
+  with_xl start 1 "xl create -q /disk/own.cfg"
+  boots own
+  if migrates; then
+    with_xl migrate 1 "$(send 2)"
+    runs 2 own
+    with_xl migrate 2 "$(send 1)"
+    runs 1 own
+  fi
+  # The second -w also waits until the domain is destroyed.
+  with_xl stop 1 "xl shutdown -w -w own"
+  [ "$(domains own $servers)" = 0 ]
+  thaw
+}
+turn_of_ovm() {
+  forget_console guest
+  with_ovm start start guest
+  pool vm set guest --preferred xen1,xen2 > /dev/null
+  boots guest
+  if migrates; then
+    with_ovm migrate migrate guest --to xen2
+    runs 2 guest
+    with_ovm migrate migrate guest --to xen1
+    runs 1 guest
+  fi
+  with_ovm stop stop guest
+  [ "$(domains guest $servers)" = 0 ]
+  pool vm set guest --preferred xen1 > /dev/null
+}
+ten_run() { [ "$(in_dom0 -1 "xl list | awk 'NR > 2 && \$5 !~ /[pscd]/' | wc -l")" = 10 ]; }
+crowd_of_xl() {
+  agents STOP
+  with_xl ten 1 "for name in $crowd; do xl create -q /disk/own-\$name.cfg & done; wait"
+  ten_run
+  in_dom0 -1 "for name in $crowd; do xl destroy own-\$name & done; wait"
+  thaw
+}
+crowd_of_ovm() {
+  # shellcheck disable=SC2086
+  with_ovm ten start $crowd
+  ten_run
+  pool vm stop 'crowd*' --force --yes > /dev/null
+}
+
+# define NAME OWN: creates the machine NAME for server 1, and the same file for xl with the name OWN.
+define() {
+  machine "$1" pvh "" "$settings"
+  pool vm set "$1" --autostart off --preferred xen1
+  sed "s/^name = .*/name = \"$2\"/" "$work/$1.cfg" > "$work/$2.cfg"
+}
+
+needs "two servers boot" './boot.sh up 2'
+needs "the program is copied to the servers" 'for id in $servers; do ./run-binary.sh --copy-only $id "$program"; done'
+needs "a pool is created" 'found; start_agent 1; joins 2'
+pool_file
+needs "the machines are defined" 'define guest own; for name in $crowd; do define $name own-$name; done
+  ./copy-in.sh 1 "$work"/own*.cfg /disk; pool pool set --cpu-overcommit 16'
+needs "xl can migrate over TLS" 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=lab \
+    -keyout "$work/xl.pem" -out "$work/xl.crt"
+  cat "$work/xl.crt" >> "$work/xl.pem"
+  for id in $servers; do
+    ./copy-in.sh $id "$work/xl.pem" /disk
+    listen=OPENSSL-LISTEN:8003,fork,reuseaddr,verify=0,cert=/disk/xl.pem
+    in_dom0 -$id "setsid socat -t60 -b262144 $listen \"EXEC:xl migrate-receive\" >/var/log/xen/tls.log 2>&1 &"
+  done; echo ready'
+# The emulator translates each piece of code at its first use, and Domain-0 reads the kernel once.
+needs "both tools warm up" 'with_xl warm 1 "xl create -q /disk/own.cfg; xl destroy own"; with_ovm warm start guest; pool vm stop guest --force'
+
+for round in $(seq "${ROUNDS:-3}"); do
+  needs "round $round: xl" turn_of_xl
+  needs "round $round: ovm" turn_of_ovm
+done
+for round in $(seq "${CROWDS:-1}"); do
+  needs "ten at once, round $round: xl" crowd_of_xl
+  needs "ten at once, round $round: ovm" crowd_of_ovm
+done
+
+python3 - "$work/times" <<'PYTHON'
+import statistics, sys
+rows = [line.split() for line in open(sys.argv[1])]
+print(f"\n{'median':12}{'xl':>10}{'ovm':>10}{'ratio':>8}   goal: at most 1.1")
+for what in ("start", "stop", "migrate", "ten"):
+    xl, ovm = ([int(time) / 1000 for kind, by, time in rows if (kind, by) == (what, tool)] for tool in ("xl", "ovm"))
+    if xl and ovm:
+        xl, ovm = statistics.median(xl), statistics.median(ovm)
+        print(f"{'ten at once' if what == 'ten' else what:12}{xl:8.2f} s{ovm:8.2f} s{ovm / xl:8.2f}")
+PYTHON
