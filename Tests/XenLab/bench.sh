@@ -123,7 +123,8 @@ needs "xl can migrate over TLS" 'openssl req -x509 -newkey ec -pkeyopt ec_paramg
     in_dom0 -$id "setsid socat -t60 -b262144 $listen \"EXEC:xl migrate-receive\" >/var/log/xen/tls.log 2>&1 &"
   done; echo ready'
 # The emulator translates each piece of code at its first use, and Domain-0 reads the kernel once.
-needs "both tools warm up" 'with_xl warm 1 "xl create -q /disk/own.cfg; xl destroy own"; with_ovm warm start guest; pool vm stop guest --force'
+needs "both tools warm up" 'with_xl warm 1 "xl create -q /disk/own.cfg; xl destroy own"
+  with_ovm warm start guest; pool vm stop guest --force'
 
 for round in $(seq "${ROUNDS:-3}"); do
   needs "round $round: xl" turn_of_xl
