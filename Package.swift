@@ -147,7 +147,7 @@ let services: [Target] = [
         "APIServer", floor: "Services",
         mayImport: [
             "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
-            "VMConfigFile", "CZlib", "UsageRecords", "WebPages",
+            "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics",
             "EventLoops", "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics", "HTTPTypes",
             "HummingbirdCore", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
         ],
@@ -199,7 +199,9 @@ let executables: [Target] = [
             "SystemBasics",
         ]),
         path: "Sources/Executables/ovm",
-        swiftSettings: strict + xenHeaders
+        swiftSettings: strict + xenHeaders,
+        // Swift would export all names of the program, which nothing uses. They take some megabytes that `strip` cannot remove.
+        linkerSettings: [.unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release))]
     )
 ]
 

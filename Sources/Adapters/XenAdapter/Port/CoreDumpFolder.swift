@@ -1,4 +1,5 @@
 import Glibc
+import SystemBasics
 
 /// The folder for memory dumps of ended guests. Only root can read it, because a dump contains all secrets of the guest.
 package struct CoreDumpFolder: Sendable {
@@ -72,15 +73,5 @@ package struct CoreDumpFolder: Sendable {
     }
 
     /// Formats a time as `20261127T114501Z`.
-    private static func stamp(_ time: Int) -> String {
-        var seconds = time_t(time)
-        var parts = tm()
-        gmtime_r(&seconds, &parts)
-        func padded(_ number: Int32, _ width: Int) -> String {
-            let digits = "\(number)"
-            return String(repeating: "0", count: max(0, width - digits.utf8.count)) + digits
-        }
-        let day = padded(parts.tm_year + 1_900, 4) + padded(parts.tm_mon + 1, 2) + padded(parts.tm_mday, 2)
-        return "\(day)T\(padded(parts.tm_hour, 2))\(padded(parts.tm_min, 2))\(padded(parts.tm_sec, 2))Z"
-    }
+    private static func stamp(_ time: Int) -> String { CalendarTime.text(time, "%Y%m%dT%H%M%SZ") }
 }

@@ -1,6 +1,7 @@
 import Glibc
 import Logging
 import Synchronization
+import SystemBasics
 
 /// Writes the agent's log lines to standard error: time, level, label, metadata, module and message.
 ///
@@ -37,14 +38,10 @@ private enum LogTime {
     private static let latest = Mutex<(second: time_t, text: String)>((-1, ""))
 
     static func text() -> String {
-        var now = time(nil)
+        let now = time(nil)
         return latest.withLock { latest in
             guard latest.second != now else { return latest.text }
-            var parts = tm()
-            localtime_r(&now, &parts)
-            var bytes = [CChar](repeating: 0, count: 32)
-            let count = strftime(&bytes, bytes.count, "%Y-%m-%dT%H:%M:%S%z", &parts)
-            latest = (now, String(decoding: bytes.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self))
+            latest = (now, CalendarTime.text(now, "%Y-%m-%dT%H:%M:%S%z", isLocal: true))
             return latest.text
         }
     }
