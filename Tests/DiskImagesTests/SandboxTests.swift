@@ -1,4 +1,5 @@
 import AgentPorts
+import Glibc
 import PoolModel
 import Testing
 
@@ -67,6 +68,7 @@ struct SandboxTests {
             echo /*; echo "process $$"
             echo x 2>/dev/null >/source && echo "source changed"
             echo x 2>/dev/null >/usr/lib/ovm-test && echo "libraries changed"
+            echo x 2>/dev/null >/big && echo "memory filled"
             { exec 3<>/dev/tcp/127.0.0.1/22; } 2>/dev/null && echo "network reached"
             echo y >/draft
             """
@@ -81,6 +83,27 @@ struct SandboxTests {
         #expect(output == "/dev /draft /lib /lib64 /source /usr\nprocess 2\n")
         #expect(try workshop.read("image") == Array("image".utf8))
         #expect(try workshop.read("draft") == Array("y\n".utf8))
+    }
+
+    @Test("a program cannot make the draft a setuid program")
+    func keepsModes() throws {
+        try workshop.write("image".utf8, to: "image")
+        let job = Sandbox.Job(
+            program: "/usr/bin/chmod", package: "coreutils", arguments: ["4755", "/draft"], source: workshop.path("image"),
+            draft: workshop.path("draft"))
+
+        #expect(throws: VolumeError.self) { _ = try sandbox.output(of: job) { () throws(VolumeError) in } }
+        var status = stat()
+        #expect(stat(workshop.path("draft"), &status) == 0 && status.st_mode & 0o4111 == 0)
+    }
+
+    @Test("a signal to the program's process group does not reach the agent")
+    func keepsSignals() throws {
+        try workshop.write("image".utf8, to: "image")
+        // Without a session of its own, this would kill the tests.
+        let job = Sandbox.Job(program: "/usr/bin/bash", package: "bash", arguments: ["-c", "kill -KILL 0"], source: workshop.path("image"))
+
+        #expect(throws: VolumeError.self) { _ = try sandbox.output(of: job) { () throws(VolumeError) in } }
     }
 
     @Test("the memory of the program is limited, and a program that never ends is killed")

@@ -43,7 +43,7 @@ struct Sandbox: Sendable {
         }
         let words = Self.command(for: job)
         let child = ChildProgram(path: words[0], arguments: Array(words.dropFirst()))
-        switch try child.run(check: check, onOutput: onOutput) {
+        switch try child.run(input: CallFilter.bytes, check: check, onOutput: onOutput) {
         case .success(let end): try Self.check(end, of: job.program)
         case .failure(let failure):
             guard failure.code != ENOENT else {
@@ -85,13 +85,16 @@ struct Sandbox: Sendable {
         ]
         let walls = [
             bubblewrap, "--unshare-pid", "--unshare-net", "--unshare-ipc", "--cap-drop", "ALL", "--die-with-parent",
+            // The filter comes on standard input. In the agent's own process group, `kill 0` would reach the agent.
+            "--seccomp", "0", "--new-session",
             "--ro-bind", "/usr/lib", "/usr/lib", "--ro-bind-try", "/usr/lib64", "/usr/lib64",
             "--symlink", "usr/lib", "/lib", "--symlink", "usr/lib64", "/lib64",
             "--ro-bind", job.program, job.program, "--dev-bind", "/dev/null", "/dev/null",
         ]
         var files = [isDevice(job.source) ? "--dev-bind" : "--ro-bind", job.source, source]
         if let draft = job.draft { files += [isDevice(draft) ? "--dev-bind" : "--bind", draft, Self.draft] }
-        return limits + walls + files + ["--chdir", "/", "--", job.program] + job.arguments
+        // The root folder is in memory, and no limit counts it.
+        return limits + walls + files + ["--remount-ro", "/", "--chdir", "/", "--", job.program] + job.arguments
     }
 
     /// Whether the path is a device, such as a logical volume. In a usual mount, devices cannot be opened.
