@@ -28,6 +28,15 @@ struct HostAccessTests {
         #expect(try configuration("kernel = '/usr/lib/grub-xen/\(file)'").settings.hostSettings == expected)
     }
 
+    @Test("paths in the guest's disk need an administrator when they become paths of the server")
+    func followsBootloader() throws {
+        let paths = "kernel = '/vmlinuz'\nramdisk = '/initrd.img'\n"
+        let former = try configuration(paths + "bootloader = 'pygrub'").settings
+
+        #expect(try configuration(paths).settings.hostSettings(addedTo: former) == ["kernel", "ramdisk"])
+        #expect(former.hostSettings(addedTo: former) == [])
+    }
+
     @Test("the settings of one device are those of its element")
     func readsDevices() throws {
         let settings = try configuration(

@@ -32,8 +32,10 @@ extension DomainSettings {
 
     private func bootAccess(addedTo former: DomainSettings?) -> [String] {
         var keys: [String] = []
-        if let kernel, kernel != former?.kernel, !XenFile.isKernel(kernel) { keys.append("kernel") }
-        if ramdisk != nil, ramdisk != former?.ramdisk { keys.append("ramdisk") }
+        // With a boot loader, both paths lead into the guest's disk. Without it, the same paths lead into the server.
+        let chosen = former?.bootloader != nil && bootloader != former?.bootloader ? nil : former
+        if let kernel, kernel != chosen?.kernel, !XenFile.isKernel(kernel) { keys.append("kernel") }
+        if ramdisk != nil, ramdisk != chosen?.ramdisk { keys.append("ramdisk") }
         if let bootloader, bootloader != former?.bootloader, !XenFile.isPygrub(bootloader) { keys.append("bootloader") }
         // QEMU reads further options after a comma, such as a picture from the server's disk.
         if let boot, boot != former?.boot, !boot.utf8.allSatisfy({ "acdn".utf8.contains($0) }) { keys.append("boot") }
