@@ -29,11 +29,7 @@ enum StorageStop: Error, Hashable, Sendable {
         case ENOSPC, EDQUOT:
             .failed(VolumeError(.full, "There is no space left to \(action). Delete unused disks or ISO files, then try again."))
         case EROFS:
-            .other(
-                """
-                The agent cannot \(action), because the storage is read-only. Mount the storage read-write. If that does not help, add the \
-                repository's path to `ReadWritePaths=` in ovm-agent.service.
-                """)
+            .other("The agent cannot \(action), because the storage is read-only. Mount the storage read-write, then try again.")
         case ENOMEM, EMFILE, ENFILE:
             .other("The agent cannot \(action): \(SystemText.error(code)). Try again when the server is less busy.")
         case EACCES, EPERM:

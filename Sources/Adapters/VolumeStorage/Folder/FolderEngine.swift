@@ -46,9 +46,12 @@ struct FolderEngine: FileEngine {
         let space = try Space(of: root)
         let capacity = Mebibytes(Int(clamping: space.capacity >> 20))
         let step = max(1, capacity.count / 128)
+        // A full or read-only repository refuses the trial. The pool must still see it, so that disks can be used and deleted.
+        let canClone: Bool
+        do throws(StorageStop) { canClone = try trials.canClone(place.identity, in: root) } catch { canClone = false }
         return RepositorySighting(
             identity: place.identity, capacity: capacity, free: Mebibytes(Int(clamping: space.free >> 20) / step * step),
-            canClone: try trials.canClone(place.identity, in: root))
+            canClone: canClone)
     }
 
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {

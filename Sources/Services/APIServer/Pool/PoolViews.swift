@@ -49,6 +49,13 @@ extension PoolDocument {
         for server in sorted {
             obstacles += FailedCheckDocument.list(of: server, state).map { "Server \(server.name): \($0.cause) \($0.cure)" }
         }
+        for repository in state.repositories where repository.job == nil && state.space(of: repository) == nil {
+            obstacles.append(
+                """
+                No server sees repository "\(repository.name)". Mount or connect its storage. `ovm storage show \(repository.name)` \
+                has the details.
+                """)
+        }
         let usable = servers.filter { ServerStatusWord($0) == .active }
         self.init(
             id: pool.pool.description, name: pool.name, authority: pool.authority.description, formatVersion: state.formatVersion,

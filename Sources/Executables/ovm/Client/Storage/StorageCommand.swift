@@ -59,6 +59,9 @@ struct StorageCommand: AsyncParsableCommand {
                     added = try await client.repository(added.name)
                 }
                 try console.confirm(added, RepositoryText.sentence(of: added))
+                if let folder = ["/tmp/", "/var/tmp/"].first(where: added.location.hasPrefix) {
+                    Console.note("warning: Debian deletes files in \(folder) by itself. Put no disk there that you need.\n")
+                }
             }
         }
     }
