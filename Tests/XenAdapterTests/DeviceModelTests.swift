@@ -9,6 +9,7 @@ import XenAdapter
         let build = try Scene.libxl("disk = ['file:/OVS/a.img,xvda,w', '/a.iso,raw,hdc,cdrom']", type: .hvm)["b_info"]
 
         #expect(build["dm_restrict"].flag == true && build["device_model"].text == DeviceModelLauncher.standard.path)
+        #expect(build["type.hvm"]["vkb_device"].flag == false)
     }
 
     @Test("disks are opened for writing at the start, and only the limit for image files is lifted")

@@ -38,6 +38,8 @@ extension LibxlDomainConfiguration {
     func writeRestriction(_ plan: DeviceModelPlan) {
         guard plan.isRestricted else { return }
         set(\.b_info.dm_restrict, true)
+        // A restricted device model cannot serve the paravirtual keyboard. QEMU 10 ends when it tries: "Duplicate device ID".
+        set(\.b_info.u.hvm.vkb_device, false)
         // A device model of the operator's choice is started directly.
         guard pointer.pointee.b_info.device_model == nil else { return }
         pointer.pointee.b_info.device_model = XenMemory.copy(DeviceModelLauncher.standard.path)
