@@ -46,7 +46,7 @@ final class AgentUnitTests {
         #expect(error?.exitCode == 1)
     }
 
-    /// The unit that `make install` installs.
+    /// The unit of the package. Tests/Server runs it.
     private static func shipped() throws -> String {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
         return try String(contentsOf: root.appending(path: "Deploy/ovm-agent.service"), encoding: .utf8)
@@ -58,34 +58,6 @@ final class AgentUnitTests {
 
         let units = lines.flatMap { $0.dropFirst("After=".count).split(separator: " ") }
         #expect(Set(units).isSuperset(of: ["xen.service", "xenstored.service", "remote-fs.target", "network-online.target"]))
-    }
-
-    @Test("LVM can store the former state of a volume group; otherwise it would refuse every change")
-    func letsLVMWrite() throws {
-        let lines = try Self.shipped().split(separator: "\n")
-
-        for folder in ["/etc/lvm/archive", "/etc/lvm/backup"] {
-            #expect(lines.contains { $0.hasPrefix("ReadWritePaths=") && $0.contains("-\(folder)") })
-            #expect(lines.contains { $0.hasPrefix("ExecStartPre=+/bin/mkdir ") && $0.contains(folder) })
-        }
-    }
-
-    @Test("systemd accepts the unit", .enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/systemd-analyze")))
-    func isValid() throws {
-        // The program is not installed where the tests run.
-        let unit = try Self.shipped().replacing(#/ExecStart=.*/#, with: "ExecStart=/bin/true")
-        try unit.write(toFile: "\(folder)/\(AgentUnit.name)", atomically: true, encoding: .utf8)
-        let analysis = Process()
-        let output = Pipe()
-        analysis.executableURL = URL(filePath: "/usr/bin/systemd-analyze")
-        analysis.arguments = ["verify", "--man=no", "\(folder)/\(AgentUnit.name)"]
-        analysis.standardError = output
-
-        try analysis.run()
-        let complaints = String(decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-        analysis.waitUntilExit()
-
-        #expect(analysis.terminationStatus == 0 && !complaints.contains(AgentUnit.name), "\(complaints)")
     }
 
     @Test("without systemd or the unit file, the unit is not installed")

@@ -12,7 +12,6 @@ servers=1
 export SPARE=2048
 . "$(dirname "$0")/agent-steps.sh"
 roots+=(--storage-root /nfs)
-unit=../../Deploy/ovm-agent.service
 
 path() { pool disk show "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["path"])'; }
 # begins DISK TEXT: whether the disk begins with this text.
@@ -31,12 +30,7 @@ needs "an NFS server that mounts from itself" 'in_dom0 "lvm lvcreate -L 400M -n 
   exportfs -o rw,no_root_squash,insecure,no_subtree_check,fsid=1 10.77.0.0/24:/disk/nfs/fast
   mount_nfs 1; stat -f -c \"%T\" /nfs/slow /nfs/fast | xargs"'
 needs "a pool is created" found
-# As in the sandbox of its service, the agent may only write in some folders of /etc.
-needs "the agent starts, and may not write to /etc" '
-  folders=$(sed -n "s/^ReadWritePaths=//p" $unit | tr " " "\n" | sed -n "s|^-\(/etc/.*\)|\1|p" | xargs)
-  in_dom0 "mount -o rbind /etc /etc; for folder in $folders; do mkdir -p \$folder; mount --bind \$folder \$folder; done
-    mount -o remount,bind,ro /etc; ! touch /etc/test 2>/dev/null"
-  start_agent; pool pool status | grep -q "1 of 1 reachable"; echo "except $folders"'
+needs "the agent starts" 'start_agent; pool pool status | grep -q "1 of 1 reachable"'
 needs "a guest without disks runs" 'machine guest pv; pool vm start guest; becomes guest Running; in_dom0 "until_true $PATIENCE counts guest"'
 
 # --- The repositories ---

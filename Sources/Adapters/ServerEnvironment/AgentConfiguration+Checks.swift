@@ -37,6 +37,7 @@ extension AgentConfiguration {
         if let rate = storageMebibytesPerSecond, !(1...1_000_000).contains(rate) {
             return "`storageMebibytesPerSecond` must be 1 to 1000000"
         }
+        if let shutdownSeconds, !(1...1_200).contains(shutdownSeconds) { return "`shutdownSeconds` must be 1 to 1200" }
         return peerFault ?? timingFault ?? storageFault
     }
 

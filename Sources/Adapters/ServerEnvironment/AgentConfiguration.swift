@@ -33,6 +33,8 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var requestsPerSecond: Int?
     /// The limit for copies, downloads and imports of disks, in MiB per second, 1 to 1,000,000. If absent, it is 256.
     package var storageMebibytesPerSecond: Int?
+    /// The time for the guests of one start order when the server goes down, in seconds, 1 to 1,200. If absent, it is 180.
+    package var shutdownSeconds: Int?
     /// The generation of the pool. If absent, the pool was never started again on one server (`ovm pool recover`).
     package var generation: UInt64?
 

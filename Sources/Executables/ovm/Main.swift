@@ -49,5 +49,6 @@ struct PoolCommand: AsyncParsableCommand {
 /// `ovm agent`
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "agent", abstract: "Run this server's agent.", subcommands: [AgentRunCommand.self])
+        commandName: "agent", abstract: "Run this server's agent, or shut down its guests.",
+        subcommands: [AgentRunCommand.self, AgentStopGuestsCommand.self])
 }

@@ -50,7 +50,7 @@ extension XenHypervisor {
         try context.require(library.libxl.libxl_domain_info(context.handle, &info, domain), what)
         let uuid = Self.uuid(of: info)
         library.libxl.libxl_dominfo_dispose(&info)
-        guard ownership(of: domain, uuid, try XenStore(library)) != nil else {
+        guard ownership(of: domain, uuid, try XenStore(library)) != nil || isServerGoingDown else {
             throw XenFailure(
                 what,
                 reason: """

@@ -38,6 +38,8 @@ package final class XenHypervisor: HypervisorPort {
     let dumpFolder: String
     /// The folder for images that are not on shared storage.
     let imageFolder: String
+    /// Whether unmanaged domains may be changed too. They would lose their power otherwise.
+    let isServerGoingDown: Bool
 
     /// The timeout for queries.
     static let patience = Duration.seconds(20)
@@ -54,12 +56,14 @@ package final class XenHypervisor: HypervisorPort {
     ///   - storageRoots: the folders with the disk images of virtual machines. libxl does not know them.
     ///   - dumpFolder: the folder for memory dumps of ended guests.
     ///   - imageFolder: the folder for images of suspended guests that are not on shared storage.
+    ///   - isServerGoingDown: true only for `ovm agent stop-guests`, which also ends unmanaged domains.
     package init(
         storageRoots: [String] = StorageRootReading.standard, dumpFolder: String = CoreDumpFolder.standard,
-        imageFolder: String = ImageFile.standardFolder, log: Logger = Logger(label: "ovm.xen")
+        imageFolder: String = ImageFile.standardFolder, isServerGoingDown: Bool = false, log: Logger = Logger(label: "ovm.xen")
     ) throws(XenUnavailable) {
         self.dumpFolder = dumpFolder
         self.imageFolder = imageFolder
+        self.isServerGoingDown = isServerGoingDown
         library = try XenPresence.open()
         self.storageRoots = storageRoots
         self.log = log

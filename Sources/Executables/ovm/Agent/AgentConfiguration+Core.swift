@@ -17,6 +17,8 @@ extension AgentConfiguration {
             settings.raft.electionTimeoutMost = .milliseconds(timing.electionMilliseconds * 2)
             // With longer times, a server would otherwise count as unreachable between two heartbeats.
             settings.unreachableAfter = max(settings.unreachableAfter, settings.raft.electionTimeoutMost * 2)
+            // Such a server is slow, and each listing costs it time. The hypervisor reports most changes by itself.
+            settings.listInterval = max(settings.listInterval, settings.raft.electionTimeoutMost)
             settings.raft.diskStall = max(settings.raft.diskStall, settings.raft.electionTimeoutMost)
         }
         return settings

@@ -130,6 +130,7 @@ struct AgentProcess {
                 loop, server, at: query,
                 beside: [
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
+                    { if await server.boundPort() != nil { ServiceManager.reportReady() } },
                     { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
                 ])
         } catch {

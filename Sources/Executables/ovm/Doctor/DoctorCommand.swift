@@ -5,6 +5,7 @@ import Glibc
 import PoolSetup
 import ServerDoctor
 import ServerEnvironment
+import SystemBasics
 import XenAdapter
 
 /// `ovm doctor`
@@ -43,18 +44,22 @@ struct DoctorCommand: AsyncParsableCommand {
 
     func validate() throws {
         if let file, !bundle { throw ValidationError("A file needs the option --bundle. Write `ovm doctor --bundle \(file)`.") }
+        if data != DataDirectory.standardPath, access(data, F_OK) != 0, errno == ENOENT {
+            throw ValidationError("The data directory \(data) does not exist. Check the path, or run `ovm doctor` without --data.")
+        }
     }
 
     func run() async throws {
         let directory = DataDirectory(data)
         let host = ProcessSettings.hostName
+        let reachable = OwnAddress.choose(for: host)
         let examination = await Examination(
             .real, directory: directory,
-            standardAddresses: [ServerSetup.standardPeerPort, ServerSetup.standardQueryPort].map { "\(host):\($0)" })
+            standardAddresses: [ServerSetup.standardPeerPort, ServerSetup.standardQueryPort].map { "\(reachable):\($0)" })
         let report = examination.report
         try Console(answers: answer.form()).show(report) { report }
         if bundle {
-            let path = file ?? "ovm-bundle-\(host)-\(Self.timeText).tar.gz"
+            let path = file ?? "ovm-bundle-\(host)-\(CalendarTime.text(time(nil), "%Y%m%d-%H%M%S")).tar.gz"
             do throws(SupportBundle.Failure) {
                 try await SupportBundle(directory: directory, program: "/proc/self/exe")
                     .write(report, reachesPool: examination.reachesPool, to: path)
@@ -65,15 +70,6 @@ struct DoctorCommand: AsyncParsableCommand {
             Console.note("The archive for a support request is \(path). Look through it before you send it.\n")
         }
         if !report.failures.isEmpty { throw ExitCode(1) }
-    }
-
-    /// The present time in UTC, such as `20260630-080509`.
-    private static var timeText: String {
-        var (now, parts) = (time(nil), tm())
-        gmtime_r(&now, &parts)
-        var text = [UInt8](repeating: 0, count: 32)
-        let count = strftime(&text, text.count, "%Y%m%d-%H%M%S", &parts)
-        return String(decoding: text[..<count], as: UTF8.self)
     }
 }
 

@@ -10,7 +10,7 @@ struct ManualCommand: ParsableCommand {
             The output is in man(7) format.
 
               ovm manual | man -l -
-              ovm manual > /usr/local/share/man/man8/ovm.8
+              ovm manual > ovm.8
             """)
 
     func run() throws {

@@ -14,10 +14,10 @@ struct ServerOptions: ParsableArguments {
     @Option(help: "This server's name in the pool (default: the host name).")
     var serverName: String?
 
-    @Option(help: "The HOST:PORT at which other servers reach this server (default: the host name, port 8899).")
+    @Option(help: "The HOST:PORT at which other servers reach this server (default: the host name or IP address, port 8899).")
     var address: String?
 
-    @Option(help: "The HOST:PORT at which clients reach this server (default: the host name, port 4443).")
+    @Option(help: "The HOST:PORT at which clients reach this server (default: the host name or IP address, port 4443).")
     var query: String?
 
     @Option(help: "The data directory.", completion: .directory)
@@ -49,9 +49,16 @@ struct ServerOptions: ParsableArguments {
         let host = ProcessSettings.hostName
         let choice = try HypervisorChoice(asked: hypervisor)
         print(choice.reason)
+        let reachable = address == nil || query == nil ? OwnAddress.choose(for: host) : host
+        if reachable != host {
+            print(
+                "The host name \(host) does not lead to this server's network address. So the pool uses \(reachable), which must not change."
+            )
+        }
         return try ServerSetup(
-            directory: DataDirectory(data), name: serverName ?? host, peerAddress: address ?? "\(host):\(ServerSetup.standardPeerPort)",
-            queryAddress: query ?? "\(host):\(ServerSetup.standardQueryPort)", hypervisor: choice.kind,
+            directory: DataDirectory(data), name: serverName ?? host,
+            peerAddress: address ?? "\(reachable):\(ServerSetup.standardPeerPort)",
+            queryAddress: query ?? "\(reachable):\(ServerSetup.standardQueryPort)", hypervisor: choice.kind,
             storageRoots: storageRoots.isEmpty ? nil : storageRoots,
             // A simulated host may not run yet. Its hardware is then reported in the agent's first HELLO.
             hardware: choice.kind == .xen ? HardwareIdentifier.read() : nil, processor: try processor(choice.kind))
@@ -129,6 +136,9 @@ struct AgentStarter {
         let unit = AgentUnit()
         guard !isAsked, unit.isInstalled, directory.path == DataDirectory.standardPath else {
             print("To run the agent: ovm agent run --data \(directory.path)")
+            if unit.isInstalled, directory.path != DataDirectory.standardPath {
+                print("To run it as a service, see \"Data in another folder\" in /usr/share/doc/ovm/Deploy/README.md.")
+            }
             return
         }
         try unit.start()
