@@ -18,6 +18,8 @@ final class FakeServer {
         try write("sys/class/net/xenbr0/flags", "0x1003\n")
         try write("proc/7/comm", "xenconsoled\n")
         try write("proc/7/cmdline", "xenconsoled\0--log=none\0--log=guest\0")
+        try write("var/log/xen/console/guest-a.log", "")
+        try write("data/agent.json", "")
         try write("run/systemd/system/mark", "")
         try program("usr/bin/systemctl", "exit 0")
     }

@@ -67,6 +67,8 @@ struct ServerChecksTests {
 
         #expect(failed == ["clock-not-synchronised", "console-logs-off", "shutdown-unit-inactive"])
         #expect(await fake.words(.clock, .consoleLogs, .shutdown) == ["clock-unreadable", "passed", "skipped"])
+        try fake.remove("var/log/xen")
+        #expect(await fake.words(.consoleLogs) == ["console-logs-off"])
     }
 
     @Test("a repository fails if it is damaged or not mounted, and that of another server is skipped")
@@ -88,6 +90,7 @@ struct ServerChecksTests {
     @Test("a data directory that takes no file fails")
     func triesDataDirectory() async throws {
         let fake = try FakeServer()
+        try fake.remove("data")
         try fake.write("data", "a file")
 
         #expect(await fake.words(.storage) == ["data-directory-unusable"])

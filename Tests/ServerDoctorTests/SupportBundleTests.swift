@@ -13,6 +13,8 @@ struct SupportBundleTests {
         vfb = ['type=vnc,vncpasswd=hush,vnclisten=0.0.0.0']
         {\\"passwd\\": \\"hush\\"}
         GET https://anna:hush@hush@example.org/a.img?signature=hush and ftp://hush@example.org
+        target=rbd:pool/image:id=anna:key=hush
+        -object secret,id=s,data=hush
         Authorization: Basic hush
         sent Bearer hush
         //nas/a /OVS cifs rw,pass=hush 0 0

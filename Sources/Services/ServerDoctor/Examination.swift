@@ -31,6 +31,9 @@ package struct Examination: Sendable {
             hypervisor = configuration.hypervisor
             results = [await Self.peerPort(configuration), await Self.queryPort(configuration, file)]
             pool = await Self.ask(file, about: configuration.name)
+            results += (pool?.unseen ?? []).map {
+                .failed(.repositoryUnwritable, "No server sees the repository at \($0).", fix: "Mount or connect its storage.")
+            }
             if pool == nil { results.append(.skipped(.storage, "The repositories are unknown, because no agent of the pool answers.")) }
         case .noPool:
             results = standardAddresses.compactMap { NetworkAddress($0) }.map(Self.freePort)
@@ -104,18 +107,22 @@ package struct Examination: Sendable {
 
     private struct PoolAnswer {
         let repositories: [RepositoryPlace]
+        /// The locations of the repositories that no server sees.
+        let unseen: [String]
         let failedChecks: [FailedCheckDocument]
     }
 
     private static func ask(_ file: PoolFile, about server: String) async -> PoolAnswer? {
         await using(file) { client in
-            let places = try await client.repositories().repositories.filter { $0.task == nil }.compactMap { repository in
+            let repositories = try await client.repositories().repositories.filter { $0.task == nil }
+            let places = repositories.compactMap { repository in
                 RepositoryKind(rawValue: repository.kind).flatMap { kind in
                     UniqueIdentifier(repository.identity).map { RepositoryPlace(kind: kind, location: repository.location, identity: $0) }
                 }
             }
             let own = try await client.servers().servers.first { $0.name == server }
-            return PoolAnswer(repositories: places, failedChecks: own?.failedChecks ?? [])
+            return PoolAnswer(
+                repositories: places, unseen: repositories.filter(\.servers.isEmpty).map(\.location), failedChecks: own?.failedChecks ?? [])
         }
     }
 

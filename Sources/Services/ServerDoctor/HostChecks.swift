@@ -8,6 +8,7 @@ struct HostChecks: Sendable {
     let calls: BoundedCalls
 
     private static let mostNames = 65_536
+    private static let logFolder = "/var/log/xen/console"
 
     func askXen() async -> ThisServer.Xen {
         await calls.run("xen", server.xen) ?? .unavailable(cause: "Xen did not answer \(calls.within).", fix: nil)
@@ -24,6 +25,8 @@ struct HostChecks: Sendable {
     func bridge() async -> CheckResult {
         let folder = "\(server.root)/sys/class/net"
         var bridges = SystemFile.names(in: folder, limit: Self.mostNames).filter { SystemFile.exists("\(folder)/\($0)/bridge") }
+        // Docker makes this bridge for its containers.
+        bridges.removeAll { $0 == "docker0" }
         let openVSwitch = "\(server.root)/usr/bin/ovs-vsctl"
         if SystemFile.exists(openVSwitch) {
             let output = await calls.output(of: openVSwitch, ["--timeout=5", "list-br"])
@@ -60,6 +63,11 @@ struct HostChecks: Sendable {
         for words in commands {
             let options = words.map(String.init) + zip(words, words.dropFirst()).map { "\($0)=\($1)" }
             if let option = options.first(where: ["--log=guest", "--log=all"].contains) {
+                // xenconsoled does not make its folder.
+                guard SystemFile.exists(server.root + Self.logFolder) else {
+                    return .failed(
+                        .consoleLogsOff, "The folder \(Self.logFolder) is missing.", fix: "Run `mkdir -m 700 \(Self.logFolder)`.")
+                }
                 return .passed(.consoleLogs, "xenconsoled runs with \(option).")
             }
         }

@@ -47,6 +47,7 @@ package struct ServerChecks: Sendable {
         case (.xen, .unavailable(let cause, let fix)): return [.failed(.xenUnavailable, cause, fix: fix)]
         case (.domain0Memory, .running(_, let commandLine)): return [HostChecks.domain0Memory(commandLine)]
         case (.consoleLogs, .running): return [await host.consoleLogs()]
+        case (.shutdown, .running) where !directory.isFounded: return [.skipped(.shutdown, "The server is in no pool yet.")]
         case (.shutdown, .running): return [await host.shutdown()]
         case (.bridge, _): return [await host.bridge()]
         case (.clock, _): return [host.clock()]

@@ -57,7 +57,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .firstBootFails: "The image with the settings for a machine's first boot cannot be made."
         case .dataDirectoryUnusable: "The data directory cannot be used."
         case .repositoryUnwritable: "The server cannot write to a repository."
-        case .consoleLogsOff: "The consoles of guests are not logged, because xenconsoled does not run with --log=guest."
+        case .consoleLogsOff: "The consoles of guests are not logged. xenconsoled needs the option --log=guest, and its folder."
         case .shutdownUnitInactive: "A reboot of the server would cut the power of its guests, because ovm-guests.service is not active."
         }
     }
@@ -74,8 +74,8 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             """
         case .noBridge:
             """
-            Run `apt-get install bridge-utils`. In /etc/network/interfaces, move the address of the network card to a bridge xenbr0 with \
-            `bridge_ports CARD`, and reboot. See "Make a bridge" in /usr/share/doc/ovm/Deploy/README.md.
+            Run `/usr/lib/ovm/make-bridge CARD` with the name of the network card, and reboot. See "Make a bridge" in \
+            /usr/share/doc/ovm/Deploy/README.md.
             """
         case .bridgeDown:
             """

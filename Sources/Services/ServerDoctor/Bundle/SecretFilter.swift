@@ -11,7 +11,7 @@ final class SecretFilter {
     /// Each pattern has the secret in its second group. The first pattern removes the rest of the line, because a value can have any form.
     private static let patterns = [
         #"((passw(or)?d|passphrase|secret|token|authorization|cookie|credential|user-?data)[a-z_-]*[\\"' ]*[=:]|[ ,]pass=|bearer "#
-            + #"|ssh-(rsa|dss|ed25519)|ecdsa-sha2-|private key-----|\$(1|2[aby]|5|6|7|y|scrypt|argon2[a-z]*)\$)"#,
+            + #"|[ ,:]key=|secret,|ssh-(rsa|dss|ed25519)|ecdsa-sha2-|private key-----|\$(1|2[aby]|5|6|7|y|scrypt|argon2[a-z]*)\$)"#,
         // The account and the query of a URL.
         #"(://)([^ "]*)@"#, #"(://[^ "?]*\?)([^ "\\]+)"#,
         // A join token, and a token of an account or a session, which has 43 characters.
