@@ -6,12 +6,17 @@ SHELL := /bin/bash
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
-# Debug builds are faster without the information for a debugger. DEBUG_INFO=dwarf adds it.
+# Builds are faster without the information for a debugger. DEBUG_INFO=dwarf adds it.
 DEBUG_INFO ?= none
 OVM := .build/release/ovm
 # `--build-tests` would also compile the C++ sources of protoc, which nothing here uses.
 BUILD_TESTS = swift build --product ovmPackageTests $(OPTIONS) -debug-info-format $(DEBUG_INFO)
-PREFIX ?= /usr/local
+# The release of Debian on this computer. Its programs also run on a later release, but not on an earlier one.
+DEBIAN := $(shell . /etc/os-release && echo $$VERSION_ID)
+RELEASES ?= $(if $(filter 12,$(DEBIAN)),13 12,$(DEBIAN))
+PACKAGES := .build/packages
+# Each part of `make test` that cannot run adds a line to this file.
+export OVM_NOT_TESTED := $(CURDIR)/.build/not-tested
 DEMO_DIR ?= $(HOME)/.cache/ovm-demo
 
 help: ## Print these targets
@@ -28,7 +33,7 @@ build: deps pages-if-possible ## Build as for the tests, and check the imports o
 	swift build $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
 release: deps pages-if-possible ## Build for release. The program contains Swift's libraries, so it runs without Swift
-	swift build -c release --product ovm --static-swift-stdlib $(OPTIONS)
+	swift build -c release --product ovm --static-swift-stdlib $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
 lint: ## Check the formatting
 	swift format lint --strict --parallel -r Sources Tests Package.swift
@@ -44,15 +49,30 @@ check: ## After a small change: format of the changed files, and the tests of Co
 	  [ -z "$$files" ] || swift format lint --strict --parallel $$files
 	swift test --package-path Tests/Quick --scratch-path .build-check --skip '$(SLOW)'
 
-test: deps pages-if-possible lint test-alerts ## Everything that a change must pass: lint, build, all tests, and a short one on real Xen where it can run
-	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed, so the web UI is not tested."
+test: deps pages-if-possible lint ## Everything that a change must pass: lint, all tests, the package under systemd, and real Xen
+	@mkdir -p .build && : > $(OVM_NOT_TESTED)
+	@$(MAKE) --no-print-directory test-alerts
+	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed."
 	$(BUILD_TESTS)
 	Tests/run.sh "$$(swift build --show-bin-path)"
-	Tests/XenLab/check.sh .build/debug/ovm
+	@$(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN)
+	Tests/XenLab/check.sh $(OVM)
+	@if [ -s $(OVM_NOT_TESTED) ]; then echo "All tests that ran have passed. These parts could not run:"; sed 's/^/- /' $(OVM_NOT_TESTED); \
+	  else echo "All tests have passed. No part was left out."; fi
 
 test-alerts: ## Test the alerts for Prometheus, if promtool is installed (Debian package prometheus)
 	@if command -v promtool >/dev/null; then promtool test rules Deploy/prometheus/ovm-alerts-test.yml; \
-	  else echo "promtool is not installed, so the alerts for Prometheus are not tested."; fi
+	  else mkdir -p .build; echo "The alerts for Prometheus: promtool is not installed." | tee -a $(OVM_NOT_TESTED); fi
+
+test-unit: package ## Test the package under real systemd, in a container with a simulated Xen (as root; RELEASES=12)
+	@if [ "$$(id -u)" != 0 ]; then echo "The package under systemd: its container needs root." | tee -a $(OVM_NOT_TESTED); exit; fi; \
+	  Deploy/install-packages.sh servers; \
+	  for release in $(RELEASES); do Tests/Server/test-unit.py $(PACKAGES)/debian$$release $$release; done
+
+test-server: package ## Install the package on emulated Debian 12 and 13 servers, and follow Deploy/README.md (as root, about an hour)
+	Deploy/install-packages.sh laboratory
+	Deploy/install-packages.sh servers
+	Tests/Server/test-server.py $(PACKAGES) $(PARTS)
 
 test-xl: release ## Compare how ovm and xl read disks and vm.cfg files (needs libxen-dev, no Xen)
 	OVM_BINARY=$(OVM) Tests/XlComparison/compare-readers.py
@@ -115,25 +135,17 @@ soak: deps ## Kill agents under load, and check that no acknowledged write is lo
 simulate: release ## Simulate pools: SEED=7, or SEEDS=1..1000 (SERVERS=3 SECONDS=30)
 	$(OVM) simulate $(if $(SEED),--seed $(SEED),--seeds $(or $(SEEDS),1..200)) --servers $(or $(SERVERS),3) --seconds $(or $(SECONDS),30)
 
-man: release ## Write the manual page to .build/ovm.8
-	$(OVM) manual > .build/ovm.8
-
-completions: release ## Write the completion scripts to .build/completions
-	mkdir -p .build/completions
-	$(OVM) --generate-completion-script bash > .build/completions/ovm
-	$(OVM) --generate-completion-script zsh > .build/completions/_ovm
-	$(OVM) --generate-completion-script fish > .build/completions/ovm.fish
-
-install: man completions ## Install the program, unit, manuals and completions in PREFIX=/usr/local (DESTDIR= for packagers)
-	install -D -m 755 $(OVM) $(DESTDIR)$(PREFIX)/bin/ovm
-	sed 's|^ExecStart=/usr/local/bin/|ExecStart=$(PREFIX)/bin/|' Deploy/ovm-agent.service > .build/ovm-agent.service
-	install -D -m 644 .build/ovm-agent.service $(DESTDIR)$(PREFIX)/lib/systemd/system/ovm-agent.service
-	install -D -m 644 .build/ovm.8 $(DESTDIR)$(PREFIX)/share/man/man8/ovm.8
-	install -D -m 644 MANUAL.md $(DESTDIR)$(PREFIX)/share/doc/ovm/MANUAL.md
-	install -D -m 644 Deploy/README.md $(DESTDIR)$(PREFIX)/share/doc/ovm/Deploy/README.md
-	install -D -m 644 .build/completions/ovm $(DESTDIR)$(PREFIX)/share/bash-completion/completions/ovm
-	install -D -m 644 .build/completions/_ovm $(DESTDIR)$(PREFIX)/share/zsh/site-functions/_ovm
-	install -D -m 644 .build/completions/ovm.fish $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/ovm.fish
+# The release of this computer comes last, so that $(OVM) fits this computer afterwards.
+package: deps pages ## Build ovm and ovm-client for Debian 12 and 13, in .build/packages (RELEASES=12: for one release)
+	@Deploy/install-packages.sh package
+	for release in $(RELEASES); do \
+	  headers=; [ $$release = $(DEBIAN) ] || headers=$(CURDIR)/.build/xen-headers-$$release; \
+	  [ -z "$$headers" ] || [ -d "$$headers" ] || \
+	    Deploy/make-debian.sh $$release "$$headers" --mode=chrootless --variant=extract --include=libxen-dev; \
+	  OVM_XEN_HEADERS=$$headers $(MAKE) --no-print-directory release; \
+	  Deploy/make-packages.sh $(OVM) $$release $(PACKAGES)/debian$$release; \
+	  lintian --fail-on error $(PACKAGES)/debian$$release/*.deb; \
+	done
 
 proto: ## Generate the Protocol Buffers code again (needs protobuf-compiler and protoc-gen-swift)
 	protoc --swift_out=Sources/Adapters/WireFormat/Generated --swift_opt=Visibility=Internal \

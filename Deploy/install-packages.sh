@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# install-packages.sh [build|program|pages|laboratory|benchmarks|peers|python|browser]: installs the Debian packages of that purpose that
-# are missing. Without root it names the command that installs them, and fails.
+# install-packages.sh [PURPOSE]: installs the Debian packages of that purpose that are missing. The default purpose is build.
+# Without root it names the command that installs them, and fails.
 set -euo pipefail
 
 purpose=${1:-build}
@@ -13,6 +13,10 @@ case $purpose in
   build) packages=("${program[@]}" openssl curl xfsprogs qemu-utils bubblewrap xorriso) ;;
   # For the libraries of the web UI, which fetch-parts.sh takes from PyPI and from Debian.
   pages) packages=(python3-pip) ;;
+  # For `make package`. mmdebstrap fetches the Xen headers of the other release.
+  package) packages=(binutils chrpath dpkg-dev lintian mmdebstrap debian-archive-keyring) ;;
+  # For Tests/Server. grub-pc-bin has only files: it does not change how this computer boots.
+  servers) packages=(systemd-container qemu-system-x86 grub-pc-bin fdisk e2fsprogs openssh-client procps python3) ;;
   # For Tests/XenLab, on this machine. The emulated servers' own packages are only unpacked: see build-image.sh.
   laboratory) packages=(qemu-system-x86 cpio kmod binutils e2fsprogs python3 util-linux openssl) ;;
   # For Tests/Benchmarks; peers has what we compare with, too. nginx, qemu-utils and the last three are for the storage. Debian also starts
@@ -24,7 +28,7 @@ case $purpose in
   # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
   browser) packages=(chromium fonts-dejavu-core pngquant python3-venv) ;;
   *)
-    echo "There is no purpose '$purpose'. Use one of: build program pages laboratory benchmarks peers python browser" >&2
+    echo "There is no purpose '$purpose'. Use one of: build program pages package servers laboratory benchmarks peers python browser" >&2
     exit 2
     ;;
 esac

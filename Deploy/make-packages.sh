@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# Packs a program into the Debian packages ovm and ovm-client. `make package` runs this script for each release.
+#
+#   make-packages.sh PROGRAM RELEASE FOLDER     RELEASE is 12 or 13; the program must be built with the Xen headers of that release
+#
+# BUILD is the second part of the version. By default it is the number of commits, so that apt takes a later build as an upgrade.
+set -euo pipefail
+program=$(realpath "${1:?PROGRAM}") release=${2:?RELEASE} folder=$(realpath -m "${3:?FOLDER}")
+cd "$(dirname "$0")/.."
+umask 022
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+maintainer=${MAINTAINER:-"ovm maintainers <ovm@example.org>"}
+version="$("$program" --version)+${BUILD:-$(git rev-list --count HEAD 2>/dev/null || echo 0)}+deb$release"
+export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
+
+strip --remove-section=.comment -o "$work/program" "$program"
+# Swift would let the program search its own folder for libraries.
+chrpath --delete "$work/program"
+# The program loads libxl at run time, so dpkg-shlibdeps does not see it. The name in the program decides.
+xen=$(grep -aoE 'libxenlight\.so\.[0-9]+\.[0-9]+' "$work/program" | sort -u)
+mkdir "$work/debian"
+touch "$work/debian/control"
+libraries=$(cd "$work" && dpkg-shlibdeps -O program 2>"$work/shlibs.log" | cut -d= -f2-) || { cat "$work/shlibs.log" >&2; exit 1; }
+
+# put FILE [MODE]: writes standard input to a file of the package.
+put() { install -D -m "${2:-644}" /dev/stdin "$root/$1"; }
+
+common_files() {
+  put usr/bin/ovm 755 <"$work/program"
+  "$program" manual | gzip -9n | put usr/share/man/man8/ovm.8.gz
+  "$program" --generate-completion-script bash | sed '1{/^#!/d}' | put usr/share/bash-completion/completions/ovm
+  "$program" --generate-completion-script zsh | put usr/share/zsh/vendor-completions/_ovm
+  "$program" --generate-completion-script fish | put usr/share/fish/vendor_completions.d/ovm.fish
+  # Messages name the documents in /usr/share/doc/ovm.
+  for file in MANUAL.md CHANGELOG.md Deploy/README.md Deploy/prometheus/ovm{,-alerts}.yml; do
+    put "usr/share/doc/ovm/$file" <"$file"
+  done
+  put "usr/share/doc/$package/copyright" <Deploy/debian/copyright
+  printf '%s (%s) stable; urgency=medium\n\n  * See /usr/share/doc/ovm/CHANGELOG.md.\n\n -- %s  %s\n' \
+    ovm "$version" "$maintainer" "$(date -Ru -d "@$SOURCE_DATE_EPOCH")" | gzip -9n | put "usr/share/doc/$package/changelog.gz"
+}
+
+server_files() {
+  for unit in ovm-agent ovm-guests; do put "usr/lib/systemd/system/$unit.service" <"Deploy/$unit.service"; done
+  put usr/lib/ovm/make-bridge 755 <Deploy/make-bridge
+  put usr/lib/systemd/system/xen.service.d/ovm.conf <Deploy/debian/xen.conf
+  put etc/default/grub.d/zz-ovm.cfg <Deploy/debian/grub.cfg
+  echo /etc/default/grub.d/zz-ovm.cfg | put DEBIAN/conffiles
+  for script in postinst prerm postrm; do put "DEBIAN/$script" 755 <"Deploy/debian/$script"; done
+}
+
+mkdir -p "$folder"
+for package in ovm ovm-client; do
+  root=$work/$package
+  common_files
+  [ $package != ovm ] || server_files
+  (cd "$root" && find usr -type f | LC_ALL=C sort | xargs md5sum) | put DEBIAN/md5sums
+  sed -e "s|@VERSION@|$version|; s|@MAINTAINER@|$maintainer|; s|@SIZE@|$(du -sk --apparent-size --exclude=DEBIAN "$root" | cut -f1)|" \
+    -e "s/@LIBRARIES@/$libraries/; s|@LIBXL@|libxenmisc${xen#libxenlight.so.}|" "Deploy/debian/$package.control" | put DEBIAN/control
+  # A pattern such as ovm_*.deb must find one file.
+  rm -f "$folder/${package}_"*.deb
+  dpkg-deb --root-owner-group -Zzstd -z9 --build "$root" "$folder/${package}_${version}_amd64.deb" >/dev/null
+  echo "$folder/${package}_${version}_amd64.deb: $(sed -n 's/^Installed-Size: //p' "$root/DEBIAN/control") KiB installed"
+done
