@@ -9,6 +9,7 @@ tests=${1:?FOLDER}/ovmPackageTests.xctest
 computing='^(RaftCore|PoolModel|PoolStateMachine|Placement|AgentCore|VMConfigFile|SimulationKit|WireFormat|SQLiteStorage|OpenSSLTransport|DiskImages|Tidy)Tests\.'
 waiting='^EndToEndTests\.(ExitStatus|Waiting|Help|Completion|FailingSync|LostMajority|PoolRecovery|DeclareDead|Demo|Authority|JoinRefusal|DeadHost|Member|RemovedServer|CertificateRenewal)Tests'
 
+not_tested=${OVM_NOT_TESTED:-/dev/null}
 logs=$(mktemp -d)
 processes=()
 trap 'kill "${processes[@]}" 2>/dev/null; rm -rf "$logs"' EXIT
@@ -21,10 +22,10 @@ beside computing "$computing"
 beside waiting "$waiting"
 web=.build/web/bin/pytest
 if [ -x $web ] && [ -f Sources/Pages/packed/digest.h ]; then
-  OVM=$1/ovm timeout 600 $web -q -p no:cacheprovider Tests/Web >"$logs/web" 2>&1 &
+  OVM=$1/ovm timeout 1800 $web -q -rfEs -p no:cacheprovider Tests/Web >"$logs/web" 2>&1 &
   processes+=($!)
 else
-  echo "The web UI is not tested: it needs \`make pages deps-web\`." >"$logs/web"
+  echo "The web UI: it needs \`make pages deps-web\`." | tee -a "$not_tested" >"$logs/web"
 fi
 
 status=0
@@ -36,6 +37,7 @@ echo "The tests that mostly wait:"
 cat "$logs/waiting"
 echo "The tests of the web UI:"
 cat "$logs/web"
+grep -ahoE '(Test|Suite) .* skipped(\.$|: .*)|^SKIPPED .*' "$logs"/{others,computing,waiting,web} >>"$not_tested"
 # A reader of a long log often sees only its end, so the failures come last.
 if [ $status != 0 ]; then
   echo "Tests have failed:"

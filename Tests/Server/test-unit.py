@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+"""The quick test of the package: the agent under its own units, with real systemd in a container and a simulated Xen. Needs root.
+
+    test-unit.py FOLDER RELEASE     FOLDER has the packages of this release of Debian
+"""
+
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+
+from servers import Container, Failure, expect, page, run, step, until
+
+# This unit takes the place of Xen's. It has the same name, so that the units of the package order themselves after it.
+XEN = """[Service]
+ExecStart=/usr/bin/ovm simulated-host --data /var/lib/ovm
+ExecStartPost=/bin/sh -c 'until ss -Hxl | grep -q /var/lib/ovm; do sleep 0.1; done'
+ExecStartPost=/bin/sh -c 'ip link add xenbr0 type bridge; ip address add 10.77.0.1/24 dev xenbr0; ip link set xenbr0 up'
+[Install]
+WantedBy=multi-user.target
+"""
+PORTS = "\tbridge_ports eno1\n\tbridge_hw eno1\n\tbridge_fd 0\n"
+# The file /etc/network/interfaces before and after make-bridge. None is a refusal.
+BRIDGES = [
+    ("allow-hotplug eno1 \niface eno1 inet dhcp\niface eno1 inet6 auto\n", f"auto xenbr0\niface xenbr0 inet dhcp\n{PORTS}iface xenbr0 inet6 auto\n"),
+    ("auto eno1\niface eno1 inet6 static\n address ::7/64\n", f"auto xenbr0\niface xenbr0 inet6 static\n{PORTS} address ::7/64\n"),
+    ("iface eno2 inet dhcp\n", None),
+    ("iface eno1 inet dhcp\niface eno1:1 inet static\n", None),
+    (f"iface xenbr0 inet dhcp\n{PORTS}", None),
+]
+
+
+def test(server, packages):
+    for package in packages.glob("*.deb"):
+        shutil.copy(package, server.root / "root")
+    # The container has no network, and it does not need Xen.
+    install = "dpkg --install --force-depends ovm_*.deb"
+
+    with step(server.name, "ovm-client is installed, and ovm replaces it"):
+        server.boot()
+        server.shell("dpkg --install ovm-client_*.deb; ovm --version; ! systemctl cat ovm-agent")
+        server.shell(f"{install}; systemd-analyze verify --man=no ovm-agent.service ovm-guests.service")
+
+    with step(server.name, "make-bridge changes a card's settings, or refuses"):
+        command, file = page("Make a bridge", CARD="eno1"), server.root / "etc/network/interfaces"
+        file.parent.mkdir(exist_ok=True)
+        for before, after in BRIDGES:
+            file.write_text(before)
+            expect(server.shell(f"{command} >&2 || echo refused"), "" if after else "refused\n")
+            expect(file.read_text(), after or before)
+
+    with step(server.name, "the pool does not listen on the loopback address of the host name"):
+        (server.root / "etc/systemd/system/xen.service").write_text(XEN)
+        server.shell("mkdir -m 700 /var/lib/ovm; systemctl enable --now xen")
+        server.shell("ovm pool bootstrap --name test --hypervisor simulated; ovm pool status")
+        expect(sorted(re.findall(r"([0-9.]+:\d+) ", server.shell("ss -Hltn"))), ["10.77.0.1:4443", "10.77.0.1:8899"])
+
+    with step(server.name, "an image is imported into a new folder, and a machine is made from it"):
+        server.shell("qemu-img create -q -f qcow2 small.qcow2 8M; qemu-io -c 'write -P 65 0 1M' small.qcow2")
+        run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", server.root / "root/key")
+        server.shell(page("Add storage"))
+        server.shell(page("Start the first machine", IMAGE="small.qcow2", KEY="key.pub"))
+        server.shell("qemu-img compare small.qcow2 /OVS/disks/web01-disk1.img")
+        server.becomes("web01", "Running")
+
+    with step(server.name, "repositories work in other folders too"):
+        folders = ["/srv/disks", "/home/disks", "/mnt/disks", "/var/lib/disks"]
+        for number, folder in enumerate(folders):
+            server.shell(f"mkdir {folder}; ovm storage add {folder} --name r{number}")
+        server.shell("systemctl restart ovm-agent")
+        for number, folder in enumerate(folders):
+            server.shell(f"ovm disk import small.qcow2 --name d{number} --repository r{number}; ls {folder}/disks/d{number}.img")
+
+    with step(server.name, "a full repository stays usable after a restart, and a lost one is reported"):
+        server.shell("mkdir /full; mount -t tmpfs -o size=30M full /full; ovm storage add /full; ovm disk create junk --size 4M --repository full")
+        server.shell("cat /dev/zero >/full/disks/junk.img || systemctl restart ovm-agent")
+        expect(server.ovm("storage show full")["status"], "ready")
+        server.shell("ovm disk rm junk; umount /full")
+        until("the report", lambda: "ovm storage show full" in server.shell("ovm pool status"), pause=0.5)
+        expect(server.shell("ovm doctor -o name || echo status $?").split(), ["storage", "status", "1"])
+
+    with step(server.name, "an upgrade restarts the agent, and no restart of a unit stops a machine"):
+        agent, epoch = server.agent(), server.becomes("web01", "Running")["epoch"]
+        server.shell(install)
+        expect(server.agent() != agent, True)
+        server.shell("systemctl restart ovm-guests ovm-agent")
+        server.agent()
+        expect(server.becomes("web01", "Running")["epoch"], epoch)
+
+    with step(server.name, "a reboot shuts the guests down in reverse order, and they run again"):
+        server.shell("ovm vm create dns --template first --start-order 0 --start; ovm vm create late --template first --start-order 9 --start")
+        for name in "dns", "late":
+            server.becomes(name, "Running")
+        server.go_down("reboot")
+        server.boot()
+        for name in "dns", "web01", "late":
+            server.becomes(name, "Running")
+        lines = server.shell("journalctl -u ovm-guests -t sh -t ovm -o cat")
+        expect(re.findall(r"\b(?:dns|web01|late)\b", lines), ["late", "late", "web01", "web01", "dns", "dns"])
+
+    with step(server.name, "a removal stops no machine and deletes no data"):
+        epoch = server.becomes("web01", "Running")["epoch"]
+        server.shell("dpkg --purge ovm; ls /OVS/disks/web01-disk1.img; ! systemctl is-active ovm-agent")
+        server.shell(f"{install}; systemctl enable --now ovm-agent")
+        server.agent()
+        expect(server.becomes("web01", "Running")["epoch"], epoch)
+
+
+def main(packages, release):
+    with tempfile.TemporaryDirectory(prefix="ovm-unit-") as work:
+        with step(f"debian{release}", "a container is made"):
+            server = Container(release, pathlib.Path(work))
+        try:
+            test(server, pathlib.Path(packages))
+        except (Failure, RuntimeError) as failure:
+            print(failure)
+            print(run("journalctl", "--root", server.root, "--no-pager", "--lines=40"))
+            sys.exit(1)
+        finally:
+            server.end()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:]) if len(sys.argv) == 3 else sys.exit(__doc__)
