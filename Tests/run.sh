@@ -37,7 +37,7 @@ echo "The tests that mostly wait:"
 cat "$logs/waiting"
 echo "The tests of the web UI:"
 cat "$logs/web"
-grep -ahoE '(Test|Suite) .* skipped(\.$|: .*)|^SKIPPED .*' "$logs"/{others,computing,waiting,web} >>"$not_tested"
+grep -ahoE '(Test|Suite) (".*"|[^ "]+) skipped(\.$|: .*)|^SKIPPED .*' "$logs"/{others,computing,waiting,web} >>"$not_tested"
 # A reader of a long log often sees only its end, so the failures come last.
 if [ $status != 0 ]; then
   echo "Tests have failed:"

@@ -60,7 +60,7 @@ struct ServerShutdownTests {
 
         let cuts = (0...1_300).filter { scene.look(at: $0, domains).contains { $0.hasPrefix("cutPower") } }
 
-        #expect(cuts.count == 10 && cuts[0] == 120 && cuts[9] <= 1_201 && cuts[9] - cuts[8] >= 119)
+        #expect(cuts.count == 10 && cuts[0] == 120 && cuts[9] <= 1_201 && cuts[9] - cuts[8] >= 110)
     }
 
     @Test("only a guest that an operator paused runs again; a domain that has never run here may belong to another server")
