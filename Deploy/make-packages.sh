@@ -61,6 +61,6 @@ for package in ovm ovm-client; do
     -e "s/@LIBRARIES@/$libraries/; s|@LIBXL@|libxenmisc${xen#libxenlight.so.}|" "Deploy/debian/$package.control" | put DEBIAN/control
   # A pattern such as ovm_*.deb must find one file.
   rm -f "$folder/${package}_"*.deb
-  dpkg-deb --root-owner-group -Zzstd -z9 --build "$root" "$folder/${package}_${version}_amd64.deb" >/dev/null
+  dpkg-deb --root-owner-group -Zxz -z2 --build "$root" "$folder/${package}_${version}_amd64.deb" >/dev/null
   echo "$folder/${package}_${version}_amd64.deb: $(sed -n 's/^Installed-Size: //p' "$root/DEBIAN/control") KiB installed"
 done
