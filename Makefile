@@ -69,7 +69,7 @@ test-unit: package ## Test the package under real systemd, in a container with a
 	  Deploy/install-packages.sh servers; \
 	  for release in $(RELEASES); do Tests/Server/test-unit.py $(PACKAGES)/debian$$release $$release; done
 
-test-server: package ## Install the package on emulated Debian 12 and 13 servers, and follow Deploy/README.md (as root, about an hour)
+test-server: package ## Install the package on emulated Debian 12 and 13 servers, and follow Deploy/README.md (as root, 45 minutes)
 	Deploy/install-packages.sh laboratory
 	Deploy/install-packages.sh servers
 	Tests/Server/test-server.py $(PACKAGES) $(PARTS)

@@ -11,7 +11,7 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 # The time limit for each command and each wait, in seconds. It only ends a test that hangs: a slow computer needs a third of it.
-LIMIT = int(os.environ.get("LIMIT", 2400))
+LIMIT = int(os.environ.get("LIMIT", 3600))
 BEGAN = time.monotonic()
 
 
