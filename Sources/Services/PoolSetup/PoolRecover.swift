@@ -61,12 +61,12 @@ package struct PoolRecover: Sendable {
         self.storage = storage
     }
 
-    /// Refuses to continue if one of the other voting servers answers. The pool could then have two masters.
+    /// Refuses to continue if another server answers, with or without a vote. Its virtual machines could then run twice.
     package func requireSilence(_ eventLoopGroup: any EventLoopGroup) async throws(SetupError) {
-        for server in recovery.lostVoters {
+        for server in recovery.lostServers + recovery.lostVoters.filter(\.isRemoved) {
             guard let address = NetworkAddress(server.peerAddress), await Self.answers(address, eventLoopGroup) else { continue }
             throw .invalid(
-                cause: "Server \(server.name) still answers at \(address). A recovery now could leave the pool with two masters.",
+                cause: "Server \(server.name) still answers at \(address). A recovery now could run its virtual machines twice.",
                 cure: """
                     If the pool still accepts changes, you do not need a recovery. If the pool refuses all changes, stop the agent on \
                     \(server.name) (`systemctl disable --now ovm-agent`), then repeat this command.

@@ -26,7 +26,7 @@ struct PoolRecoverCommand: AsyncParsableCommand {
             servers at once, which corrupts its disks.
 
             5. Run `ovm pool recover` on the chosen server, and type the pool's name at the prompt. The command refuses if it can still \
-            reach another voting server. After the recovery, the command starts the agent, or prints how to start it.
+            reach another server. After the recovery, the command starts the agent, or prints how to start it.
 
             6. Run `ovm server declare-dead` and `ovm server remove` for every server except the chosen one.
 
