@@ -96,6 +96,14 @@ struct TopTextTests {
         #expect(NearestName.find("strat", among: ["start", "stop", "set"]) == "start")
     }
 
+    @Test("the search for a mistyped name gives up if there are too many names")
+    func limitsNameSearch() {
+        let endless = sequence(first: "web01") { _ in "another-machine" }
+
+        #expect(NearestName.find("web1", among: endless.prefix(1_000)) == "web01")
+        #expect(NearestName.find("web1", among: endless.prefix(10_000)) == nil)
+    }
+
     @Test(
         "a remedy with a request of the API names the matching command instead, in any sentence",
         arguments: [

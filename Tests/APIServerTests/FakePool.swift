@@ -18,6 +18,7 @@ actor FakePool: PoolGateway {
     private var hasMaster = true
     private var isStopping = false
     private var isMasterSilent = false
+    private var stopsAfterWrite = false
     /// The number of linearizable reads.
     private(set) var linearizableReads = 0
     nonisolated let clock = FakeClock()
@@ -35,6 +36,7 @@ actor FakePool: PoolGateway {
         let index = state.appliedIndex
         if let sequel { apply(sequel, Scene.admin) }
         sequel = nil
+        if stopsAfterWrite { readRefusal = "the agent has stopped" }
         return GatewayWrite(answer: .outcome(outcome, index: index), context: context())
     }
 
@@ -103,6 +105,8 @@ actor FakePool: PoolGateway {
     /// From now on, stale reads see the state of a server that has applied nothing yet.
     func fallBehind() { staleState = PoolState() }
     func loseMaster() { hasMaster = false }
+    /// All reads after the next write are refused.
+    func stopAfterNextWrite() { stopsAfterWrite = true }
     func beginStop() { isStopping = true }
     /// From now on, linearizable reads get no answer.
     func silenceMaster() { isMasterSilent = true }

@@ -9,6 +9,7 @@ happens. Then the attacks run one after the other, each for SECONDS (default 5),
   connections   10,000 connections, opened as fast as possible, that send nothing
   trickle       200 connections that send one byte of a request per second
   unread        100 connections that request the OpenAPI document repeatedly and never read an answer
+  pipelined     one connection to each server that sends small requests without a credential as fast as it can, and reads nothing
 
 Prints a line for each attack with the median, the 99th percentile and the longest time of a write. The exit status is 1 if a write failed,
 or if the slowest write took over 100 ms longer than the slowest one without an attack. Other programs on the machine affect the results.
@@ -128,6 +129,28 @@ def unread(pool, addresses, deadline):
     return f"{len(ends)} connections, {asked} requests unread"
 
 
+def pipelined(pool, addresses, deadline):
+    requests, sent = b"GET /v1/vms/a HTTP/1.1\r\nHost: a\r\n\r\n" * 400, []
+
+    def flood(address):
+        while time.monotonic() < deadline:
+            try:
+                with secure(pool, address) as end:
+                    end.settimeout(1)
+                    while time.monotonic() < deadline:
+                        end.sendall(requests)
+                        sent.append(400)
+            except OSError:
+                time.sleep(0.01)
+
+    threads = [threading.Thread(target=flood, args=(address,)) for address in addresses]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join()
+    return f"{sum(sent)} requests unread"
+
+
 def figures(writers, phase):
     times = sorted(one for writer in writers for one in writer.times.get(phase, []))
     failures = sum(len(writer.failures.get(phase, [])) for writer in writers)
@@ -152,7 +175,7 @@ def main():
     median = quiet[len(quiet) // 2]
     print(f"quiet: {len(quiet)} writes, median {median:.1f} ms, p99 {quiet[len(quiet) * 99 // 100]:.1f} ms, longest {quiet[-1]:.1f} ms")
     is_good = True
-    for name, attack in (("connections", many_connections), ("trickle", trickle), ("unread", unread)):
+    for name, attack in (("connections", many_connections), ("trickle", trickle), ("unread", unread), ("pipelined", pipelined)):
         for writer in writers:
             writer.phase = name
         # The attacker has its own process, so that its interpreter does not delay the writers.

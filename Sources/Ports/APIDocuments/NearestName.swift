@@ -2,14 +2,24 @@
 package enum NearestName {
     /// The longest name. Only this many characters of the typed text are compared, since it may come from an attacker.
     private static let lengthLimit = 128
+    /// The most pairs of letters that one search compares. That takes a few milliseconds, and is enough for 2,000 names of ten letters.
+    private static let comparisonLimit = 200_000
 
     /// Returns the name that is closest to `text`; nil if no name is close. Of equally close names, the first in alphabetical order wins.
     ///
     /// A close name has at most one typing error per three letters, or one error in a shorter text. Upper and lower case are equal.
+    /// If the names are too many or too long, the result is nil, whatever their order is.
     package static func find(_ text: String, among names: some Sequence<String>) -> String? {
         let typed = Array(text.lowercased().unicodeScalars.prefix(lengthLimit))
         let slips = max(typed.count / 3, 1)
-        let close = names.lazy.filter { $0 != text }.map { (slips: distance(typed, Array($0.lowercased().unicodeScalars)), name: $0) }
+        var candidates: [String] = []
+        var comparisons = 0
+        for name in names {
+            comparisons += max(typed.count, 1) * max(name.utf8.count, 1)
+            guard comparisons <= comparisonLimit else { return nil }
+            if name != text { candidates.append(name) }
+        }
+        let close = candidates.map { (slips: distance(typed, Array($0.lowercased().unicodeScalars)), name: $0) }
         return close.filter { $0.slips <= slips && $0.slips < typed.count }.min { ($0.slips, $0.name) < ($1.slips, $1.name) }?.name
     }
 

@@ -36,6 +36,7 @@ extension PoolAPI {
         } catch {
             var refusal = error
             refusal.problem.answer = read.answer
+            refusal.stateAge = read.age
             throw refusal
         }
     }
@@ -117,6 +118,7 @@ extension PoolAPI {
         } catch {
             var refusal = error
             refusal.problem.answer = answer
+            refusal.stateAge = context.age
             return .failure(refusal)
         }
     }

@@ -25,7 +25,7 @@ extension PoolAPI {
 
     /// Writes a command for the request's caller.
     ///
-    /// - Parameter body: the request's body. Its digest is stored with the idempotency key.
+    /// - Parameter body: the request's body. Its digest is stored with the idempotency key, so it must not contain a password.
     func write(_ command: PoolCommand, for request: APIRequest, body: [UInt8] = []) async throws(APIRefusal) -> Written {
         try await write(command, principal: try await caller(of: request).principal, for: request, body: body)
     }
@@ -45,6 +45,7 @@ extension PoolAPI {
     func conclude(_ write: StartedWrite, _ written: GatewayWrite) async throws(APIRefusal) -> Written {
         switch written.answer {
         case .outcome(.done(let result), let index):
+            write.request.commits.noteCommit()
             await recordChange(write.command, by: write.principal, at: index, write.request)
             return Written(result: result, index: index, sight: write.sight)
         case .outcome(.refused(let refusal), _): throw await refused(refusal, by: written.context, write.command, seenBy: write.sight)

@@ -108,7 +108,14 @@ package final class PoolAPI: Sendable {
         metrics.began()
         var isCallerKnown = false
         var reply: APIReply
-        do throws(APIRefusal) { reply = try await answer(routed, &isCallerKnown) } catch { reply = APIReply(error) }
+        do throws(APIRefusal) {
+            reply = try await answer(routed, &isCallerKnown)
+        } catch {
+            reply = APIReply(routed.request.commits.corrected(error))
+            if error.problem.answer != nil, routed.request.query["consistency"] == "stale" {
+                reply.headers += Self.headers(ofAge: error.stateAge, .stale)
+            }
+        }
         reply.isCallerKnown = isCallerKnown
         return metrics.ended(routed.route.operation, with: reply, after: clock.now().monotonic - start)
     }

@@ -28,10 +28,16 @@ actor PasswordDesk {
 
     /// Makes the record of a new password.
     ///
+    /// The salt follows from the idempotency key and the path of `request`, and is random without a key. So a repeated request gets the
+    /// same hash, which can stand for the password in the digest of the request.
+    ///
     /// - Throws: a refusal if the password is too short or too long, or if too many requests wait already.
-    nonisolated func record(of password: String) async throws(APIRefusal) -> PasswordRecord {
+    nonisolated func record(of password: String, for request: APIRequest? = nil) async throws(APIRefusal) -> PasswordRecord {
         guard PasswordRule.accepts(password) else { throw Self.badLength(of: password) }
-        let salt = Cryptography.randomBytes(PasswordRecord.saltBytes)
+        var salt = Cryptography.randomBytes(PasswordRecord.saltBytes)
+        if let request, let key = try request.clientKey() {
+            salt = Array(SHA256Digest(of: Array("\(key)\n\(request.path)".utf8)).bytes.prefix(PasswordRecord.saltBytes))
+        }
         guard let hash = try await hash(password, salt: salt, cost: .standard),
             let record = PasswordRecord(salt: salt, hash: hash, cost: .standard)
         else {

@@ -36,8 +36,11 @@ extension PoolAPI {
             token: try wanted.tokenDigest.map { (text) throws(APIRefusal) in try Self.tokenDigest(text) },
             password: try await passwordRecord(wanted.password, for: request), groups: groups,
             lifetimeMilliseconds: try wanted.ttlSeconds.map { (seconds) throws(APIRefusal) in try Self.accountLifetime(seconds) })
+        var withoutPassword = wanted
+        withoutPassword.password = nil
+        let digested = definition.password.map { $0.hash + ((try? APIJSON.bytes(of: withoutPassword)) ?? []) } ?? body
         return try await write(
-            .createAccount(definition), for: request, body: body, status: 201,
+            .createAccount(definition), for: request, body: digested, status: 201,
             headers: [APIReply.Header("Location", "/v1/accounts/\(PercentText.encode(wanted.name))")],
             Self.account(wanted.name, for: try await caller(of: request), at: clock.now().wall))
     }

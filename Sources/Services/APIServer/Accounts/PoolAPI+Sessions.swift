@@ -91,9 +91,9 @@ extension PoolAPI {
         } else if caller.payer != .account(account.id) {
             try Self.checkIsAdministrator(caller)
         }
-        let record = try await passwords.record(of: wanted.password)
+        let record = try await passwords.record(of: wanted.password, for: request)
         return try await write(
-            .account(.numbered(account.id), .setPassword(record)), for: request, body: body,
+            .account(.numbered(account.id), .setPassword(record)), for: request, body: record.hash,
             Self.account(name, for: caller, at: clock.now().wall))
     }
 
@@ -101,7 +101,7 @@ extension PoolAPI {
     func passwordRecord(_ password: String?, for request: APIRequest) async throws(APIRefusal) -> PasswordRecord? {
         guard let password else { return nil }
         try Self.checkIsAdministrator(try await caller(of: request))
-        return try await passwords.record(of: password)
+        return try await passwords.record(of: password, for: request)
     }
 
     static func checkIsAdministrator(_ caller: Caller) throws(APIRefusal) {

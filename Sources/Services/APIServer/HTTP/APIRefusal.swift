@@ -9,6 +9,8 @@ package struct APIRefusal: Error, Hashable, Sendable {
     package var allowedMethods: [String] = []
     /// The address for `Location`, if another server can answer.
     package var location: String?
+    /// The greatest possible age of the state that the refusal reflects; nil if it is unknown.
+    var stateAge: Duration?
 
     package init(_ kind: ProblemKind, cause: String, cure: String) {
         problem = ProblemDocument(kind, cause: cause, cure: cure)

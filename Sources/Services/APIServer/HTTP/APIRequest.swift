@@ -56,6 +56,7 @@ package struct APIRequest: Sendable {
     var subject: APISubject?
     /// The caller with the objects that it sees, after the authentication.
     var reader: PoolAccess.Reader?
+    let commits = CommitRecord()
     private var collectBody: BodyCollector
     private let passBody: BodyPassing?
 

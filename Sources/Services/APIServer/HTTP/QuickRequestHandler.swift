@@ -43,6 +43,8 @@ final class QuickRequestHandler: ChannelDuplexHandler {
     private var waiting = CircularBuffer<HTTPServerRequestPart>()
     private var waitingEvents: [Any] = []
     private var isReadWaiting = false
+    /// Whether the present read from the connection has brought a request.
+    private var hasRequestInRead = false
 
     init(_ service: PoolAPI, _ connection: ConnectionGuard, encoder: ChannelHandlerContext, log: Logger) {
         self.service = service
@@ -61,7 +63,9 @@ final class QuickRequestHandler: ChannelDuplexHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let part = unwrapInboundIn(data)
-        if isAnswering || !waiting.isEmpty { waiting.append(part) } else { take(part, context) }
+        let isPipelined = hasRequestInRead
+        if case .head = part { hasRequestInRead = true }
+        if isAnswering || !waiting.isEmpty { waiting.append(part) } else { take(part, isPipelined: isPipelined, context) }
     }
 
     /// A client that sends requests but does not read the answers has to wait.
@@ -74,10 +78,12 @@ final class QuickRequestHandler: ChannelDuplexHandler {
         if isAnswering || !waiting.isEmpty { waitingEvents.append(event) } else { context.fireUserInboundEventTriggered(event) }
     }
 
-    private func take(_ part: HTTPServerRequestPart, _ context: ChannelHandlerContext) {
+    /// The library gets pipelined requests, and those of a client that reads no answers. It works on other threads, and stops reading while
+    /// it cannot write. Here, a backlog would be answered in one turn, and the loop would not read from the other agents meanwhile.
+    private func take(_ part: HTTPServerRequestPart, isPipelined: Bool, _ context: ChannelHandlerContext) {
         switch part {
         case .head(let head):
-            if passedOn == 0, let request = quickRequest(head) {
+            if passedOn == 0, !isPipelined, context.channel.isWritable, let request = quickRequest(head) {
                 collected = request
                 return
             }
@@ -99,8 +105,13 @@ final class QuickRequestHandler: ChannelDuplexHandler {
         context.fireChannelRead(wrapInboundOut(part))
     }
 
-    /// Quick requests do not concern the handlers of the library.
     func channelReadComplete(context: ChannelHandlerContext) {
+        hasRequestInRead = false
+        passOnReadComplete(context)
+    }
+
+    /// Quick requests do not concern the handlers of the library.
+    private func passOnReadComplete(_ context: ChannelHandlerContext) {
         guard hasPassedOn else { return }
         hasPassedOn = false
         context.fireChannelReadComplete()
@@ -191,13 +202,13 @@ final class QuickRequestHandler: ChannelDuplexHandler {
 
     private func takeWaiting() {
         guard let context else { return }
-        while !isAnswering, let part = waiting.popFirst() { take(part, context) }
+        while !isAnswering, let part = waiting.popFirst() { take(part, isPipelined: true, context) }
         if !isAnswering { readOn(context) }
     }
 
     /// Continues to read from the connection after an answer.
     private func readOn(_ context: ChannelHandlerContext) {
-        channelReadComplete(context: context)
+        passOnReadComplete(context)
         let events = waitingEvents
         waitingEvents = []
         for event in events { context.fireUserInboundEventTriggered(event) }

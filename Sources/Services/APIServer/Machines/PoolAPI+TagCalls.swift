@@ -93,17 +93,19 @@ extension PoolAPI {
 
     /// Answers a write with an unusual outcome.
     private func reply(to write: TagWrite, _ written: GatewayWrite) async -> APIReply {
+        let commits = CommitRecord()
         do throws(APIRefusal) {
             let request = try write.call.fields.request(write.call.method, write.call.target, in: table).request
             let started = StartedWrite(
                 command: write.command, principal: write.reader.caller.principal, request: request, sight: write.reader.sight)
             let end = try await conclude(started, written)
+            commits.noteCommit()
             guard let document = write.document else {
                 return try await answer(after: end, for: request) { _, _ throws(APIRefusal) in DoneDocument() }
             }
             return try await answer(after: end, for: request) { _, _ throws(APIRefusal) in document }
         } catch {
-            return APIReply(error)
+            return APIReply(commits.corrected(error))
         }
     }
 }
