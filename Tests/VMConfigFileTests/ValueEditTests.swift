@@ -19,13 +19,13 @@ struct ValueEditTests {
         #expect(edited == text.replacing("memory = 512  # MiB", with: "memory = 1024  # MiB"))
     }
 
-    @Test("a key that shares its line, or is missing, gets a new line at the end, which counts")
+    @Test("a key that shares its line changes there, and a missing key gets a new line at the end")
     func appends() throws {
         let edits = [ValueEdit("boot", .text("dc")), ValueEdit("on_crash", .text("restart"))]
         let edited = try DomainConfigurationText.setting(edits, in: text)
         let again = try DomainConfigurationText.setting([ValueEdit("boot", .text("n"))], in: edited)
 
-        #expect(edited == text + "\nboot = \"dc\"\non_crash = \"restart\"\n")
+        #expect(edited == text.replacing("boot = \"c\"", with: "boot = \"dc\"") + "\non_crash = \"restart\"\n")
         #expect(try DomainConfigurationText.parse(edited, file: "").settings.boot == "dc")
         #expect(again == edited.replacing("boot = \"dc\"", with: "boot = \"n\""))
     }

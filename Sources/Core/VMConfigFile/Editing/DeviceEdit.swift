@@ -108,7 +108,10 @@ extension DomainConfiguration {
         } catch {
             throw DeviceEditRefusal(kind: .malformed, cause: "This change would make the vm.cfg invalid. \(error.cause)", cure: error.cure)
         }
-        guard again.settings.disks == settings.disks, again.settings.interfaces == settings.interfaces, again.canonicalText() == text else {
+        // The first device of its kind adds a key to the order.
+        var expected = settings
+        expected.keyOrder = again.settings.keyOrder
+        guard again.settings == expected, again.canonicalText() == text else {
             throw DeviceEditRefusal(
                 kind: .malformed, cause: "The device's path or options contain characters that a vm.cfg cannot store.",
                 cure: "Remove quotes, commas and control characters from the values, then try again.")

@@ -28,48 +28,16 @@ package struct KeptValues: Hashable, Sendable {
 }
 
 extension DomainConfigurationText {
-    /// Returns the text with other values for some keys. All comments and other lines stay.
+    /// Returns the text with other values for some keys. All other assignments and the comments between them stay.
     ///
-    /// If the line of the last assignment contains nothing else, it gets the new value. Otherwise a line is added at the end, because the
-    /// last assignment of a key counts.
+    /// If the last assignment of a key is `=`, it gets the new value. Otherwise a line is added at the end, because the last assignment
+    /// counts. The caller must still read the result, because a new value may not fit the others.
     ///
-    /// - Throws: the first mistake in `text`.
+    /// - Throws: the first mistake in `text`, or a refusal if the result would differ in anything but the edited keys.
     package static func setting(_ edits: [ValueEdit], in text: String) throws(DomainConfigurationError) -> String {
         guard !edits.isEmpty else { return text }
-        let assignments = try parse(text, file: "vm.cfg").assignments
-        var lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
-        var added: [String] = []
-        for edit in edits {
-            let line = "\(edit.key) = \(edit.value.canonicalText(for: .pool, indent: nil))"
-            let index = assignments.last { $0.key == edit.key }.map { $0.position.line - 1 }
-            if let index, lines.indices.contains(index), let comment = comment(after: edit.key, in: lines[index]) {
-                lines[index] = line + comment
-            } else {
-                added.append(line)
-            }
-        }
-        guard !added.isEmpty else { return lines.joined(separator: "\n") }
-        if lines.last?.isEmpty == true { lines.removeLast() }
-        return (lines + added).joined(separator: "\n") + "\n"
-    }
-
-    /// Returns the comment at the end of a line that sets `key` and does nothing else. Empty without a comment, nil for any other line.
-    private static func comment(after key: String, in line: String) -> String? {
-        guard let assignment = onlyAssignment(in: line), assignment.key == key, assignment.operation == .set else { return nil }
-        let mark = line.indices.first { index in
-            line[index] == "#" && onlyAssignment(in: String(line[..<index])) == assignment
-        }
-        return mark.map { "  \(line[$0...])" } ?? ""
-    }
-
-    private static func onlyAssignment(in line: String) -> ConfigurationAssignment? {
-        var parser = ConfigurationParser(Array(line.utf8), file: "")
-        do throws(DomainConfigurationError) {
-            let assignments = try parser.parseAssignments()
-            return assignments.count == 1 ? assignments[0] : nil
-        } catch {
-            return nil
-        }
+        _ = try parse(text, file: AssignmentEditor.file)
+        return try AssignmentEditor(text).applying(edits)
     }
 
     /// Returns the text with the values that the pool keeps beside it. A machine that is created from this text is the same one for its
@@ -95,7 +63,7 @@ extension DomainConfigurationText {
             let isNeeded = given.contains(maximumKey) ? formerMaximum != maximum : maximum != value
             if isNeeded { edits.append(ValueEdit(maximumKey, .number(maximum))) }
         }
-        return try setting(edits, in: text)
+        return edits.isEmpty ? text : try AssignmentEditor(text).applying(edits)
     }
 }
 

@@ -15,11 +15,11 @@ extension DomainSettings {
     }
 
     /// Returns the elements that are not in `former`. Of several equal elements, each one needs its own in `former`.
-    private static func added<Element: Equatable>(_ elements: [Element], to former: [Element]?) -> [(offset: Int, element: Element)] {
-        var former = former ?? []
+    private static func added<Element: Hashable>(_ elements: [Element], to former: [Element]?) -> [(offset: Int, element: Element)] {
+        var counts = Dictionary((former ?? []).map { ($0, 1) }, uniquingKeysWith: +)
         return elements.enumerated().filter { _, element in
-            guard let place = former.firstIndex(of: element) else { return true }
-            former.remove(at: place)
+            guard let count = counts[element], count > 0 else { return true }
+            counts[element] = count - 1
             return false
         }.map { (offset: $0.offset, element: $0.element) }
     }

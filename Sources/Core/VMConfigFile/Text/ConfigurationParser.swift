@@ -3,6 +3,8 @@ struct ConfigurationParser {
     let file: String
     var scanner: TextScanner
     var warnings = WarningCollector()
+    /// The bytes of each assignment that was read, from the start of its key to the end of its value.
+    private(set) var ranges: [Range<Int>] = []
 
     init(_ bytes: [UInt8], file: String) {
         self.file = file
@@ -48,6 +50,7 @@ struct ConfigurationParser {
         }
         scanner.skipBlanks(acrossLines: false)
         let value = try parseValue(depth: 0, isBracketed: false)
+        ranges.append(start.index..<scanner.index)
         try expectEndOfStatement()
         return ConfigurationAssignment(key: key, operation: operation, value: value, at: start.position)
     }

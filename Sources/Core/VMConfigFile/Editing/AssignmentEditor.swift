@@ -1,0 +1,94 @@
+/// Replaces assignments by the byte ranges that the parser found.
+///
+/// Only the parser knows where a string or a comment ends. An editor of lines can move the end of a string, so that a comment of a user
+/// becomes settings that nobody has reviewed.
+struct AssignmentEditor {
+    static let file = "vm.cfg"
+
+    private let bytes: [UInt8]
+    private let assignments: [ConfigurationAssignment]
+    private let ranges: [Range<Int>]
+
+    /// - Throws: the first mistake in the grammar of `text`.
+    init(_ text: String) throws(DomainConfigurationError) {
+        bytes = Array(text.utf8)
+        var parser = ConfigurationParser(bytes, file: Self.file)
+        assignments = try parser.parseAssignments()
+        ranges = parser.ranges
+    }
+
+    /// Returns the edited text. Of several edits of one key, the last one counts.
+    func applying(_ edits: [ValueEdit]) throws(DomainConfigurationError) -> String {
+        var pending = Dictionary(edits.map { ($0.key, $0) }) { $1 }
+        let last = Dictionary(assignments.enumerated().map { ($1.key, $0) }) { $1 }
+        var expected = assignments
+        var result: [UInt8] = []
+        var copied = 0
+        for (index, assignment) in assignments.enumerated() where last[assignment.key] == index && assignment.operation == .set {
+            guard let edit = pending.removeValue(forKey: assignment.key) else { continue }
+            result += bytes[copied..<ranges[index].lowerBound]
+            result += edit.text.utf8
+            copied = ranges[index].upperBound
+            expected[index] = edit.assignment
+        }
+        result += bytes[copied...]
+        for key in edits.map(\.key) {
+            guard let edit = pending.removeValue(forKey: key) else { continue }
+            Self.endLine(&result)
+            result += "\(edit.text)\n".utf8
+            expected.append(edit.assignment)
+        }
+        let text = String(decoding: result, as: UTF8.self)
+        try Self.check(text, has: expected)
+        return text
+    }
+
+    private static func endLine(_ bytes: inout [UInt8]) {
+        // A backslash before the last line end would join the next line to the last one.
+        let isContinued = bytes.suffix(2).elementsEqual("\\\n".utf8) || bytes.suffix(3).elementsEqual("\\\r\n".utf8)
+        if bytes.last != UInt8(ascii: "\n") || isContinued { bytes.append(UInt8(ascii: "\n")) }
+    }
+
+    /// Reads the new text back. The settings follow from the assignments alone, so equal assignments prove that nothing else has changed.
+    private static func check(_ text: String, has expected: [ConfigurationAssignment]) throws(DomainConfigurationError) {
+        let isSame = try AssignmentEditor(text).assignments.elementsEqual(expected) {
+            $0.key == $1.key && $0.operation == $1.operation && $0.value.isSame(as: $1.value)
+        }
+        guard !isSame else { return }
+        throw DomainConfigurationError(
+            file: file, at: .start, cause: "The edit was refused, because it would also change other settings.",
+            cure: "Report this as a bug in ovm.")
+    }
+}
+
+extension SourcePosition {
+    fileprivate static let start = SourcePosition(line: 1, column: 1)
+}
+
+extension ValueEdit {
+    fileprivate var text: String { "\(key) = \(value.canonicalText(for: .pool, indent: nil))" }
+
+    fileprivate var assignment: ConfigurationAssignment {
+        ConfigurationAssignment(key: key, operation: .set, value: ConfigurationValue(value), at: .start)
+    }
+}
+
+extension ConfigurationValue {
+    fileprivate init(_ value: SettingValue) {
+        switch value {
+        case .text(let text): self.init(.text(text), at: .start)
+        case .number(let number): self.init(.number(number), at: .start)
+        case .list(let elements): self.init(.list(elements.map { ConfigurationValue($0) }), at: .start)
+        }
+    }
+
+    /// Whether both are the same literal, wherever they are in their texts.
+    fileprivate func isSame(as other: ConfigurationValue) -> Bool {
+        switch (content, other.content) {
+        case (.list(let left), .list(let right)): left.elementsEqual(right) { $0.isSame(as: $1) }
+        case (.dictionary(let left), .dictionary(let right)):
+            left.elementsEqual(right) { $0.key == $1.key && $0.value.isSame(as: $1.value) }
+        default: content == other.content
+        }
+    }
+}
