@@ -29,6 +29,7 @@ def test_connection_lost(tab, pool):
     expect(page.get_by_role("link", name="web01")).to_be_visible()
     pool.signal(signal.SIGKILL, pool.first)
     expect(page.get_by_text("This server does not answer")).to_be_visible()
+    expect(page.locator(".difficulty")).to_contain_text("cannot tell whether virtual machines still run")
     page.get_by_placeholder("Name, group or owner").fill("web")
     expect(page.get_by_role("link", name="web01")).to_be_visible()
     expect(page.get_by_role("button", name="Stop web01")).to_be_disabled()

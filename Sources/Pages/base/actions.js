@@ -2,20 +2,8 @@
 // shows "requested", and a failure stays beside the machine until somebody dismisses it.
 import { useEffect, useState } from "./preact.js";
 import { Problem, part, request } from "./api.js";
+import { ACTIONS } from "./dangers.js";
 import { now } from "./pool.js";
-
-/** `needs`: the operation that the machine must allow. `alias`: another word that people search for. */
-export const ACTIONS = {
-  start: { word: "Start", icon: "running", needs: "start" },
-  resume: { word: "Resume", icon: "running", needs: "resume" },
-  unpause: { word: "Unpause", icon: "running", needs: "unpause" },
-  stop: { word: "Stop", icon: "stop", needs: "stop", body: {} },
-  reboot: { word: "Reboot", icon: "reboot", needs: "reboot", body: {} },
-  pause: { word: "Pause", icon: "paused", needs: "pause", about: "It stands still, and keeps its memory" },
-  suspend: { word: "Suspend", icon: "suspended", needs: "suspend", about: "Its memory goes to a disk until it resumes" },
-  migrate: { word: "Migrate", alias: "move", icon: "migrate", needs: "migrate", body: {}, about: "It moves to another server" },
-  "reset-status": { word: "Clear error", icon: "done", needs: "reset-status" },
-};
 
 /** Locked machines can start, but nothing may stop them. */
 const ALLOWED_WHEN_LOCKED = new Set(["start", "resume", "unpause", "migrate"]);

@@ -23,6 +23,14 @@ const connectionLost = () =>
     cure: "Try again when the connection is back.",
   });
 
+const outcomeUnknown = () =>
+  new Problem({
+    type: "outcome-unknown",
+    title: "No connection",
+    detail: "The server did not answer, so the result is unknown.",
+    cure: "Check the result when the connection is back.",
+  });
+
 /** Sends a request and returns the answer's document. `path` begins after /v1. Throws a Problem. */
 export async function request(method, path, { body, query, reason, match, signal } = {}) {
   const headers = {};
@@ -39,7 +47,8 @@ export async function request(method, path, { body, query, reason, match, signal
       answer = await fetch(address, options);
     } catch (error) {
       if (error.name === "AbortError") throw error;
-      if (attempt > 0 || !headers["Idempotency-Key"]) throw connectionLost();
+      if (!headers["Idempotency-Key"]) throw connectionLost();
+      if (attempt > 0) throw outcomeUnknown();
     }
   }
   const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");

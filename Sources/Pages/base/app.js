@@ -7,6 +7,7 @@ import { useMoment } from "./past.js";
 import { useRoute } from "./route.js";
 import { logOut, readSession, SessionContext, useSession } from "./session.js";
 import { Empty, Heading, ProblemBox } from "../components/basics.js";
+import { Question } from "../components/confirmation.js";
 import { Layout } from "../components/layout.js";
 import { Palette } from "../components/palette.js";
 import { EXTRAS, screenAt } from "../screens/all.js";
@@ -75,6 +76,7 @@ function Screens({ onLogOut }) {
         <//>
       `}
       ${palette !== null && html`<${Palette} start=${palette} onClose=${() => openPalette(null)} />`}
+      <${Question} screen=${`${route.path} ${view.isPast}`} />
     <//>
   `;
 }

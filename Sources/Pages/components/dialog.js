@@ -45,6 +45,9 @@ export function Dialog({ title, onClose, children, kind = "" }) {
   `;
 }
 
+/** The key that has opened a dialog must not answer it too. */
+const ignoreHeldEnter = (event) => event.repeat && event.key === "Enter" && event.target.tagName !== "TEXTAREA" && event.preventDefault();
+
 /** Fields and one action. The dialog closes after success; a refusal is shown in it, and nothing that was typed is lost. */
 export function FormDialog({ title, action, kind = "primary", onSubmit, onClose, isDisabled, children }) {
   const [state, set] = useState({});
@@ -62,7 +65,7 @@ export function FormDialog({ title, action, kind = "primary", onSubmit, onClose,
   };
   return html`
     <${Dialog} title=${title} onClose=${onClose}>
-      <form onSubmit=${submit}>
+      <form onSubmit=${submit} onKeyDown=${ignoreHeldEnter}>
         <div class="fields">${children}</div>
         <${ProblemBox} problem=${state.problem} />
         <footer>

@@ -68,8 +68,8 @@ function Difficulty({ view }) {
       <div class="difficulty" role="alert">
         <${Icon} name="unknown" />
         <p>
-          <strong>This server does not answer.</strong> ${view.isComplete && "You see the last known state. "}Virtual machines
-          are not affected.
+          <strong>This server does not answer.</strong> ${view.isComplete && "You see the last known state. "}This page cannot
+          tell whether virtual machines still run.${" "}
           ${others.length > 0 && html`
             Other servers:${" "}
             ${others.slice(0, 4).map((server, index) => html`
@@ -92,7 +92,7 @@ function Difficulty({ view }) {
       <div class="difficulty" role="alert">
         <${Icon} name="error" />
         <p>
-          <strong>The pool has no master.</strong> Virtual machines run on, but nothing can be changed.
+          <strong>The pool has no master.</strong> Nothing can be changed. The status of virtual machines may have changed.
           ${view.age !== null && view.age !== undefined ? ` This state is ${duration(view.age)} old.` : ""} A majority of the
           voting servers must be on.
         </p>

@@ -1,17 +1,24 @@
 // What the list and the page of a machine share.
-import { html, useState } from "../base/preact.js";
-import { ACTIONS, act, dismiss, mainAction, requestOf } from "../base/actions.js";
+import { html } from "../base/preact.js";
+import { act, dismiss, mainAction, requestOf } from "../base/actions.js";
 import { get, part } from "../base/api.js";
+import { ACTIONS } from "../base/dangers.js";
 import { machineStatus } from "../base/words.js";
 import { Button, ProblemBox, useReading } from "./basics.js";
-import { Dialog, FormDialog } from "./dialog.js";
+import { attempt } from "./confirmation.js";
+import { Dialog } from "./dialog.js";
 import { Icon, Status } from "./icon.js";
 import { PlacementPicture } from "./picture.js";
+
+/** Runs an action on one machine, after a question if the action needs one. A problem is shown beside the machine. */
+export const attemptOn = (machine, action, options) => attempt(action, [machine.name], (body) => void act(machine, action, body), options);
+
+/** A request without an answer may have been carried out. */
+const failureWord = ({ problem }) => (problem.type === "outcome-unknown" ? "not confirmed" : "failed");
 
 /** The status as the pool reports it, and what was requested meanwhile. */
 export function MachineStatus({ machine }) {
   const asked = requestOf(machine);
-  if (asked?.problem) return html`<${Status} status=${{ word: `${asked.word} failed`, symbol: "error", tone: "bad" }} />`;
   if (asked?.isWaiting) return html`<${Status} status=${{ word: `${asked.word} requested`, symbol: "busy", tone: "busy" }} />`;
   return html`
     <${Status} status=${machineStatus(machine)} />
@@ -21,11 +28,12 @@ export function MachineStatus({ machine }) {
         <span class="hidden">Locked</span>
       </span>
     `}
+    ${asked?.problem && html`<small class="failed-request">${asked.word} ${failureWord(asked)}</small>`}
   `;
 }
 
-/** The most likely action, in one click. A stop asks first. */
-export function QuickAction({ machine, obstacle, tabindex, onStop }) {
+/** The most likely action. */
+export function QuickAction({ machine, obstacle, tabindex }) {
   const action = mainAction(machine);
   if (!action) return null;
   const { word, icon } = ACTIONS[action];
@@ -37,7 +45,7 @@ export function QuickAction({ machine, obstacle, tabindex, onStop }) {
       disabled=${Boolean(obstacle) || requestOf(machine)?.isWaiting}
       title=${obstacle ?? undefined}
       aria-label=${`${word} ${machine.name}`}
-      onClick=${() => (action === "stop" ? onStop(machine) : act(machine, action))}>
+      onClick=${() => attemptOn(machine, action)}>
       <${Icon} name=${icon} size=${14} />
       ${word}
     </button>
@@ -47,52 +55,13 @@ export function QuickAction({ machine, obstacle, tabindex, onStop }) {
 export const RequestProblem = ({ machine }) => {
   const asked = requestOf(machine);
   return asked?.problem ? html`
-    <${ProblemBox} title=${`${asked.word} ${machine.name} failed`} problem=${asked.problem} onDismiss=${() => dismiss(machine)} />
+    <${ProblemBox}
+      title=${`${asked.word} ${machine.name} ${failureWord(asked)}`}
+      problem=${asked.problem}
+      onDismiss=${() => dismiss(machine)}
+    />
   ` : null;
 };
-
-/** Asks how machines should stop or reboot. */
-export function StopDialog({ machines, action = "stop", onClose, onRun }) {
-  const [way, choose] = useState("guest");
-  const { word } = ACTIONS[action];
-  const name = machines.length === 1 ? machines[0].name : `${machines.length} machines`;
-  const body = { guest: {}, timeout: { timeoutSeconds: 60 }, force: { force: true } }[way];
-  const ways = [
-    ["guest", "Ask the guest to shut down", "It takes as long as it needs."],
-    ["timeout", "Ask, and switch off after 60 seconds", "For guests that do not always answer."],
-    ["force", "Switch off now", "Like pulling the plug. Data that was not written is lost."],
-  ];
-  return html`
-    <${FormDialog}
-      title=${`${word} ${name}?`}
-      action=${word}
-      kind=${way === "force" ? "danger" : "primary"}
-      onClose=${onClose}
-      onSubmit=${() => {
-        onRun ? onRun(body) : machines.forEach((machine) => act(machine, action, body));
-      }}>
-      <fieldset class="choices">
-        <legend class="hidden">How</legend>
-        ${ways.map(([id, title, help], index) => html`
-          <label key=${id}>
-            <input
-              type="radio"
-              name="way"
-              value=${id}
-              data-focus=${index === 0}
-              checked=${way === id}
-              onChange=${() => choose(id)}
-            />
-            <span>
-              ${title}
-              <small>${help}</small>
-            </span>
-          </label>
-        `)}
-      </fieldset>
-    <//>
-  `;
-}
 
 /** Shows where a machine can go, before it goes. */
 export function MigrateDialog({ machine, onClose }) {

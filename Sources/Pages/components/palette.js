@@ -1,22 +1,56 @@
 // Search and commands in one field: type a name to open it, or a verb to do something.
 import { html, useState } from "../base/preact.js";
 import { part } from "../base/api.js";
-import { ACTIONS, act, allows } from "../base/actions.js";
+import { ACTIONS } from "../base/dangers.js";
+import { act, allows } from "../base/actions.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { setTheme } from "../base/theme.js";
 import { machineStatus, serverStatus } from "../base/words.js";
+import { attempt } from "./confirmation.js";
 import { Dialog } from "./dialog.js";
 import { Icon, Status } from "./icon.js";
 import { screensFor } from "./layout.js";
 
 const MOST = 12;
 
-/** Every word must occur. A name that begins with the text comes first. */
+/** Every word must occur. */
 function matches(text, words) {
   const lower = text.toLowerCase();
   return words.every((word) => lower.includes(word));
+}
+
+/** The documents with these words in their names. The exact name comes first, then the names that begin with the text. */
+function search(documents, words) {
+  const rank = (name) => (name === words.join(" ") ? 0 : name.startsWith(words[0]) ? 1 : 2);
+  const ranks = Map.groupBy(documents.filter(({ name }) => matches(name, words)), ({ name }) => rank(name.toLowerCase()));
+  return [0, 1, 2].flatMap((number) => ranks.get(number) ?? []);
+}
+
+/** The entries for a verb and a name. If a machine has exactly this name, no other machine is offered. */
+function commands(verb, text, words, view) {
+  const { word, alias, icon } = ACTIONS[verb];
+  const name = text.trim().split(/\s+/).slice(1).join(" ");
+  const found = search(view.list("machines"), words.slice(1));
+  const exact = view.named("machines", name) ?? found.find((machine) => machine.name.toLowerCase() === name.toLowerCase());
+  const open = (machine) => go(`/ui/vms/${part(machine.name)}`);
+  if (exact && !allows(exact, verb))
+    return [{ id: `open ${exact.id}`, title: exact.name, icon: "machines", note: `${word} is not possible now`, run: () => open(exact) }];
+  const isGuess = !exact || ![word.toLowerCase(), alias].includes(words[0]);
+  return (exact ? [exact] : found.filter((machine) => allows(machine, verb)).slice(0, MOST)).map((machine) => {
+    const run = (body) => {
+      act(machine, verb, body);
+      open(machine);
+    };
+    return {
+      id: `${verb} ${machine.id}`,
+      title: `${word} ${machine.name}`,
+      icon,
+      status: machineStatus(machine),
+      run: () => attempt(verb, [machine.name], run, { isGuess }),
+    };
+  });
 }
 
 function entriesFor(text, view, session) {
@@ -31,30 +65,13 @@ function entriesFor(text, view, session) {
     run: () => go(`/ui/${path}`),
   }));
   if (!words.length) return screens;
-  const [verb] = Object.keys(ACTIONS).filter(
-    (action) => words.length > 1 && [ACTIONS[action].word.toLowerCase(), ACTIONS[action].alias].some((word) => word?.startsWith(words[0])),
-  );
-  if (verb && !view.obstacle && mayAct(session, "user")) {
-    for (const machine of view.list("machines")) {
-      if (entries.length >= MOST) break;
-      if (matches(machine.name, words.slice(1)) && allows(machine, verb)) {
-        add({
-          id: `${verb} ${machine.id}`,
-          title: `${ACTIONS[verb].word} ${machine.name}`,
-          icon: ACTIONS[verb].icon,
-          status: machineStatus(machine),
-          run: () => {
-            act(machine, verb);
-            go(`/ui/vms/${part(machine.name)}`);
-          },
-        });
-      }
-    }
-  }
+  const verb = Object.keys(ACTIONS).find((action) => {
+    const { needs, word, alias } = ACTIONS[action];
+    return needs && words.length > 1 && [word.toLowerCase(), alias].some((known) => known?.startsWith(words[0]));
+  });
+  if (verb && !view.obstacle && mayAct(session, "user")) commands(verb, text, words, view).forEach(add);
   const open = (kind, path, icon, status) => {
-    const found = view.list(kind).filter((document) => matches(document.name, words));
-    found.sort((a, b) => b.name.toLowerCase().startsWith(words[0]) - a.name.toLowerCase().startsWith(words[0]));
-    for (const document of found.slice(0, MOST))
+    for (const document of search(view.list(kind), words).slice(0, MOST))
       add({
         id: `${kind} ${document.id}`,
         title: document.name,

@@ -6,6 +6,7 @@ import { useSession } from "../base/session.js";
 import { readDisks, readInterfaces } from "../base/vm-config.js";
 import { size } from "../base/words.js";
 import { Button, Card, IconButton, useReading } from "../components/basics.js";
+import { Confirmation, attempt } from "../components/confirmation.js";
 import { Field, FormDialog, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
 import { LargerDialog } from "../components/volume-parts.js";
@@ -171,10 +172,9 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
 /** A click on the wrong device would take a running guest its system disk. So the page asks first. */
 function DetachDialog({ device, machine, onClose }) {
   return html`
-    <${FormDialog}
-      title=${`Detach ${device.name} from ${machine.name}?`}
-      action="Detach"
-      kind="danger"
+    <${Confirmation}
+      action="detach"
+      names=${[`${device.name} from ${machine.name}`]}
       onClose=${onClose}
       onSubmit=${() => change(machine, "Detach", "DELETE", `/${device.place}`)}>
       <p>
@@ -193,6 +193,8 @@ function Tags({ machine, canAct, isPast }) {
     `${machine.id} ${isAdding}`,
     machine,
   );
+  const remove = ({ key }) =>
+    attempt("delete-tag", [`${key} of ${machine.name}`], () => ask(machine, "Delete tag", () => request("DELETE", `${path}/${part(key)}`)));
   return html`
     <${Card}
       title="Tags"
@@ -215,7 +217,7 @@ function Tags({ machine, canAct, isPast }) {
                   icon="close"
                   kind="small"
                   label=${`Delete tag ${tag.key}`}
-                  onClick=${() => ask(machine, "Delete tag", () => request("DELETE", `${path}/${part(tag.key)}`))}
+                  onClick=${() => remove(tag)}
                 />
               `}
             </li>

@@ -3,6 +3,7 @@ import { html, useState } from "../base/preact.js";
 import { act, allows } from "../base/actions.js";
 import { get, part, request } from "../base/api.js";
 import { Button, Card, ProblemBox, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
 
@@ -64,7 +65,8 @@ export function Placement({ machine, detail, view, canAct }) {
     view.index,
   );
   const rules = detail?.rules ?? [];
-  const choose = canAct && isMoving && !value?.obstacle ? (server) => act(machine, "migrate", { server }) : undefined;
+  const migrate = (server) => attempt("migrate", [machine.name], () => void act(machine, "migrate", { server }), { isOwnPage: true });
+  const choose = canAct && isMoving && !value?.obstacle ? migrate : undefined;
   return html`
     <div class="columns wide-first">
       <${Card} title=${isMoving ? "Where it could migrate" : "Where it would start"}>

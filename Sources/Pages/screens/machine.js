@@ -1,17 +1,19 @@
 // One machine: its status with the cause, what can be done now, and everything about it in tabs.
 import { html, useState } from "../base/preact.js";
-import { ACTIONS, act, allows, ask, mainAction, requestOf, useRequests } from "../base/actions.js";
+import { allows, ask, mainAction, requestOf, useRequests } from "../base/actions.js";
 import { get, part, request } from "../base/api.js";
+import { ACTIONS, menuItem } from "../base/dangers.js";
 import { arrival, usePool } from "../base/pool.js";
 import { go, readRoute } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { size, taskWord } from "../base/words.js";
 import { Button, Card, Empty, Facts, Heading, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
+import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
-import { MachineStatus, MigrateDialog, RequestProblem, StopDialog } from "../components/machine-parts.js";
+import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
 import { TemplateDialog } from "../components/volume-parts.js";
 import { Configuration } from "./machine-configuration.js";
 import { Devices } from "./machine-devices.js";
@@ -63,7 +65,8 @@ function StatusCard({ machine, detail, view, canAct }) {
   const asked = requestOf(machine);
   const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
   const isWorking = task && (task.status === "running" || task.status === "waiting");
-  const cancel = () => ask(machine, "Cancel", () => request("DELETE", `/tasks/${task.id}`));
+  const send = () => void ask(machine, "Cancel", () => request("DELETE", `/tasks/${task.id}`));
+  const cancel = () => attempt("cancel-task", [task.id], send, { isOwnPage: true });
   return html`
     <section class="card state">
       <div class="now">
@@ -118,7 +121,6 @@ function Dialogs({ shown, machine, view, onClose }) {
     .map((disk) => view.volumeAt(disk))
     .filter((volume) => volume?.kind === "disk" && volume.machines.length === 1)
     .map((volume) => `${volume.name} (${size(volume.sizeMiB)})`);
-  if (shown === "stop" || shown === "reboot") return html`<${StopDialog} machines=${[machine]} action=${shown} onClose=${onClose} />`;
   if (shown === "migrate") return html`<${MigrateDialog} machine=${machine} onClose=${onClose} />`;
   if (shown === "rename") {
     return html`
@@ -137,17 +139,15 @@ function Dialogs({ shown, machine, view, onClose }) {
   }
   if (shown === "delete") {
     return html`
-      <${FormDialog}
-        title=${`Delete ${machine.name}?`}
-        action="Delete"
-        kind="danger"
+      <${Confirmation}
+        action="delete-machine"
+        names=${[machine.name]}
         onClose=${onClose}
         onSubmit=${(form) =>
           leaveAfter(async () => {
             await request("DELETE", path, { query: form.has("disks") ? { disks: "true" } : undefined }).then(arrival);
             go("/ui/vms", { isReplacing: true });
           })}>
-        <p>The pool forgets the machine and its configuration. This cannot be undone.</p>
         ${disks.length > 0 && html`
           <${Check}
             name="disks"
@@ -195,10 +195,10 @@ export function MachineScreen({ name }) {
   const canAct = mayAct(session, "user") && !view.isPast;
   const isOff = Boolean(view.obstacle) || Boolean(requestOf(machine)?.isWaiting);
   const main = mainAction(machine);
-  const run = (action) => (["stop", "reboot", "migrate"].includes(action) ? open(action) : act(machine, action));
+  const run = (action) => (action === "migrate" ? open(action) : attemptOn(machine, action, { isOwnPage: true }));
   const menu = ["start", "stop", "reboot", "pause", "suspend", "migrate", "reset-status"]
     .filter((action) => action !== main && allows(machine, action) && !isOff)
-    .map((action) => [ACTIONS[action].word, ACTIONS[action].icon, () => run(action), "", ACTIONS[action].about]);
+    .map((action) => menuItem(action, () => run(action)));
   const lock = () =>
     ask(machine, machine.locked ? "Unlock" : "Lock", () =>
       request(machine.locked ? "DELETE" : "PUT", `/vms/${part(name)}/lock`),
@@ -208,7 +208,7 @@ export function MachineScreen({ name }) {
   if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)
     menu.push(["Make a template", "storage", () => open("template")]);
   if (machine.operations.includes("delete") && !machine.locked && !isOff)
-    menu.push(["Delete", "trash", () => open("delete"), "danger"]);
+    menu.push(menuItem("delete-machine", () => open("delete")));
   const runs =
     machine.server &&
     ["Running", "Paused", "ShuttingDown", "Rebooting", "Migrating", "Initializing"].includes(machine.status);

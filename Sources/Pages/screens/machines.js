@@ -1,14 +1,16 @@
 // The live list of machines: filter, select many, then act.
 import { html, useMemo, useRef, useState } from "../base/preact.js";
-import { ACTIONS, act, allows, countAllowed, useRequests } from "../base/actions.js";
+import { act, allows, countAllowed, useRequests } from "../base/actions.js";
 import { getAll, part } from "../base/api.js";
+import { ACTIONS } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, digits, machineStatus, needsAttention, size } from "../base/words.js";
 import { Button, Empty, Heading, IconButton, ProblemBox, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Icon } from "../components/icon.js";
-import { MachineStatus, QuickAction, StopDialog } from "../components/machine-parts.js";
+import { MachineStatus, QuickAction } from "../components/machine-parts.js";
 import { Rows } from "../components/rows.js";
 
 const STATUSES = {
@@ -89,15 +91,17 @@ async function actOnAll(machines, action, body) {
 }
 
 function BulkBar({ chosen, onEnd }) {
-  const [stopping, ask] = useState(null);
   const [result, report] = useState(null);
-  const run = async (action, body) => {
-    const machines = chosen.filter((machine) => allows(machine, action));
+  const run = async (machines, action, body) => {
     report(`${ACTIONS[action].word}: requested for ${count(machines.length, "machine")}`);
     const failed = await actOnAll(machines, action, body);
     const refused = failed.length ? `, ${digits(failed.length)} refused. These stay selected.` : ".";
     report(`${ACTIONS[action].word}: ${count(machines.length - failed.length, "machine")} accepted${refused}`);
     onEnd(failed);
+  };
+  const begin = (action) => {
+    const machines = chosen.filter((machine) => allows(machine, action));
+    attempt(action, machines.map((machine) => machine.name), (body) => void run(machines, action, body));
   };
   const possible = countAllowed(chosen, BULK).filter(([, number]) => number);
   if (!chosen.length && !result) return null;
@@ -110,7 +114,7 @@ function BulkBar({ chosen, onEnd }) {
           key=${action}
           kind="small"
           icon=${ACTIONS[action].icon}
-          onClick=${() => (action === "stop" || action === "reboot" ? ask(action) : run(action))}>
+          onClick=${() => begin(action)}>
           ${ACTIONS[action].word}
           ${number < chosen.length && ` ${digits(number)}`}
         <//>
@@ -123,16 +127,6 @@ function BulkBar({ chosen, onEnd }) {
           onEnd([]);
         }}
       />
-      ${stopping && html`
-        <${StopDialog}
-          action=${stopping}
-          machines=${chosen.filter((machine) => allows(machine, stopping))}
-          onClose=${() => ask(null)}
-          onRun=${(body) => {
-            run(stopping, body);
-          }}
-        />
-      `}
     </div>
   `;
 }
@@ -152,7 +146,6 @@ export function MachinesScreen() {
   };
   const order = query.get("sort") ?? "name";
   const [selection, choose] = useState(() => new Set());
-  const [stopping, stop] = useState(null);
   const field = useRef();
   // Lists have no tags, so the pool selects by them.
   const { value: found, problem } = useReading(async () => {
@@ -177,14 +170,15 @@ export function MachinesScreen() {
               title: html`<span class="hidden">Action</span>`,
               kind: "action",
               draw: (machine, tabindex) => html`
-                <${QuickAction} machine=${machine} tabindex=${tabindex} obstacle=${view.obstacle} onStop=${stop} />
+                <${QuickAction} machine=${machine} tabindex=${tabindex} obstacle=${view.obstacle} />
               `,
             },
           ]
         : COLUMNS,
     [canAct, view, view.obstacle],
   );
-  const chosen = useMemo(() => (selection.size ? all.filter((machine) => selection.has(machine.id)) : []), [all, selection]);
+  // A machine that the filter hides does not count as selected.
+  const chosen = useMemo(() => (selection.size ? shown.filter((machine) => selection.has(machine.id)) : []), [shown, selection]);
   const isFiltered = filter.text || filter.server || filter.status || filter.tag;
 
   return html`
@@ -275,6 +269,5 @@ export function MachinesScreen() {
         <//>
       `)
     )}
-    ${stopping && html`<${StopDialog} machines=${[stopping]} onClose=${() => stop(null)} />`}
   `;
 }

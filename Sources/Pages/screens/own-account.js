@@ -4,6 +4,7 @@ import { getAll, part, request } from "../base/api.js";
 import { addToken } from "../base/secrets.js";
 import { useSession } from "../base/session.js";
 import { Button, Card, IconButton, Time, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Dialog, Field, FormDialog } from "../components/dialog.js";
 
 /** A secret that is shown once. */
@@ -80,7 +81,10 @@ export function OwnAccount({ again, run, obstacle }) {
     next(round + 1);
     again();
   };
-  const remove = (token) => run(request("DELETE", `${path}/tokens/${token.number}`).then(() => next(round + 1)));
+  const remove = (token) =>
+    attempt("end-token", [`${token.isSession ? "session" : "token"} ${token.label || token.number}`], () =>
+      run(request("DELETE", `${path}/tokens/${token.number}`).then(() => next(round + 1))),
+    );
   const rows = (tokens) => html`
     <ul class="devices">
       ${tokens.map((token) => html`

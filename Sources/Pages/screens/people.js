@@ -1,10 +1,12 @@
 // Accounts and groups. Everybody sees the own account; administrators see all.
 import { html, useState } from "../base/preact.js";
 import { getAll, part, request } from "../base/api.js";
+import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, size } from "../base/words.js";
 import { Button, Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog, Menu } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { OwnAccount } from "./own-account.js";
@@ -120,6 +122,8 @@ const PasswordDialog = ({ account, onClose }) => html`
   <//>
 `;
 
+const item = (action, { name }, send) => menuItem(action, () => attempt(action, [name], send));
+
 function Accounts({ accounts, isAdministrator, again, run }) {
   const [dialog, open] = useState(null);
   const close = () => {
@@ -129,12 +133,10 @@ function Accounts({ accounts, isAdministrator, again, run }) {
   const menu = (account) => [
     ["Role and groups", "edit", () => open({ kind: "edit", account })],
     ["New password", "lock", () => open({ kind: "password", account })],
-    [
-      account.status === "locked" ? "Unlock" : "Lock",
-      "lock",
-      () => run(request("PATCH", `/accounts/${part(account.name)}`, { body: { isLocked: account.status !== "locked" } })),
-    ],
-    ["Delete", "trash", () => open({ kind: "delete", account }), "danger"],
+    item(account.status === "locked" ? "unlock-account" : "lock-account", account, () =>
+      run(request("PATCH", `/accounts/${part(account.name)}`, { body: { isLocked: account.status !== "locked" } })),
+    ),
+    item("delete-account", account, () => request("DELETE", `/accounts/${part(account.name)}`).then(() => again())),
   ];
   return html`
     <${Card}
@@ -181,16 +183,6 @@ function Accounts({ accounts, isAdministrator, again, run }) {
       </table>
       ${dialog?.kind === "edit" && html`<${AccountDialog} account=${dialog.account} onClose=${close} />`}
       ${dialog?.kind === "password" && html`<${PasswordDialog} account=${dialog.account} onClose=${close} />`}
-      ${dialog?.kind === "delete" && html`
-        <${FormDialog}
-          title=${`Delete account ${dialog.account.name}?`}
-          action="Delete"
-          kind="danger"
-          onClose=${close}
-          onSubmit=${() => request("DELETE", `/accounts/${part(dialog.account.name)}`)}>
-          <p>Its sessions and tokens end at once. Its machines stay.</p>
-        <//>
-      `}
     <//>
   `;
 }
@@ -240,7 +232,7 @@ function Groups({ groups, isAdministrator, again, run }) {
                       label=${`Actions for ${group.name}`}
                       items=${[
                         ["Change", "edit", () => open({ group })],
-                        ["Delete", "trash", () => run(request("DELETE", `/groups/${part(group.name)}`)), "danger"],
+                        item("delete-group", group, () => run(request("DELETE", `/groups/${part(group.name)}`))),
                       ]}
                     />
                   `}

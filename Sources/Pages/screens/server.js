@@ -2,13 +2,15 @@
 import { html, useState } from "../base/preact.js";
 import { act, allows } from "../base/actions.js";
 import { get, part, request } from "../base/api.js";
+import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { bandwidth, count, digits, serverStatus, size } from "../base/words.js";
 import { arrivalNote, maintenanceNote } from "../base/maintenance.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter, useReading } from "../components/basics.js";
-import { Dialog, Field, FormDialog, Menu } from "../components/dialog.js";
+import { Confirmation, Names, attempt } from "../components/confirmation.js";
+import { Dialog, Field, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
@@ -89,10 +91,10 @@ function DeadDialog({ server, view, onClose }) {
   const [name, type] = useState("");
   const machines = view.machinesOn(server.name);
   return html`
-    <${FormDialog}
+    <${Confirmation}
+      action="declare-dead"
+      names=${[server.name]}
       title=${`Declare ${server.name} dead?`}
-      action="Declare dead"
-      kind="danger"
       isDisabled=${name !== server.name}
       onClose=${onClose}
       onSubmit=${() =>
@@ -107,6 +109,7 @@ function DeadDialog({ server, view, onClose }) {
           ? `The pool then starts ${count(machines.length, "machine")} on other servers.`
           : "No machine is on this server."}
       </p>
+      <${Names} names=${machines.map((machine) => machine.name)} />
       <${Field}
         label=${`Type ${server.name} to confirm`}
         name="name"
@@ -263,8 +266,8 @@ export function ServerScreen({ name }) {
         <${Menu}
           label="More actions"
           items=${[
-            !server.isReachable && server.status !== "dead" && ["Declare dead", "error", () => open("dead"), "danger"],
-            ["Remove from the pool", "trash", () => open("remove"), "danger"],
+            !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => open("dead")),
+            menuItem("remove-server", () => attempt("remove-server", [name], remove)),
           ]}
         />
       `}
@@ -295,15 +298,5 @@ export function ServerScreen({ name }) {
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
     ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => open(null)} />`}
     ${dialog === "dead" && html`<${DeadDialog} server=${server} view=${view} onClose=${() => open(null)} />`}
-    ${dialog === "remove" && html`
-      <${FormDialog}
-        title=${`Remove ${name} from the pool?`}
-        action="Remove"
-        kind="danger"
-        onClose=${() => open(null)}
-        onSubmit=${remove}>
-        <p>The server leaves the pool for good. To return, it must join again.</p>
-      <//>
-    `}
   `;
 }

@@ -5,6 +5,7 @@ import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, digits, percent, serverStatus, size } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, Tabs } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { Rows } from "../components/rows.js";
@@ -160,7 +161,7 @@ function Rules({ view, canAct }) {
                     <${IconButton}
                       icon="trash"
                       label=${`Delete rule ${rule.name}`}
-                      onClick=${() => request("DELETE", `/rules/${part(rule.name)}`)}
+                      onClick=${() => attempt("delete-rule", [rule.name], () => request("DELETE", `/rules/${part(rule.name)}`))}
                     />
                   `}
                 </td>

@@ -6,6 +6,7 @@ import { mayAct, useSession } from "../base/session.js";
 import { readTheme, setTheme } from "../base/theme.js";
 import { duration } from "../base/words.js";
 import { Button, Card, Facts, Heading, IconButton, ProblemBox, Time, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { SecretDialog } from "./own-account.js";
@@ -117,7 +118,7 @@ function JoinTokens({ canAct, index }) {
               <${IconButton}
                 icon="trash"
                 label=${`Revoke token ${token.id}`}
-                onClick=${() => request("DELETE", `/tokens/${token.id}`).catch(fail)}
+                onClick=${() => attempt("revoke-join-token", [token.id], () => request("DELETE", `/tokens/${token.id}`))}
               />
             `}
           </li>

@@ -1,12 +1,14 @@
 // Repositories, disks, ISO files and templates.
 import { html, useState } from "../base/preact.js";
 import { part, request } from "../base/api.js";
+import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { upload } from "../base/upload.js";
 import { count, percent, size, storageStatus } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Progress, Tabs } from "../components/basics.js";
+import { Confirmation, Names, attempt } from "../components/confirmation.js";
 import { Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
 import { Icon, Status } from "../components/icon.js";
 import { LargerDialog, TemplateDialog } from "../components/volume-parts.js";
@@ -85,10 +87,9 @@ const isDeletable = (volume) =>
 function DeleteDialog({ volume, onClose }) {
   const isComplete = volume.status !== "making";
   return html`
-    <${FormDialog}
-      title=${`Delete ${volume.name}?`}
-      action="Delete"
-      kind="danger"
+    <${Confirmation}
+      action="delete-volume"
+      names=${[volume.name]}
       onClose=${onClose}
       onSubmit=${() => request("DELETE", isComplete ? `/volumes/${part(volume.name)}` : `/tasks/${volume.task}`)}>
       <p>${isComplete ? "Its data is deleted." : "It is not complete. This stops its task, and deletes what is there."}</p>
@@ -171,7 +172,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         () => run("PATCH", `/volumes/${part(volume.name)}`, { approved: true }),
       ],
     kind === "disk" && ["Make it larger", "edit", () => open({ volume, isGrowing: true })],
-    isDeletable(volume) && ["Delete", "trash", () => open({ volume, isDeleting: true }), "danger"],
+    isDeletable(volume) && menuItem("delete-volume", () => open({ volume, isDeleting: true })),
   ];
   const title = kind === "iso" ? "ISO files" : "Disks";
   return html`
@@ -260,6 +261,11 @@ const Images = (properties) => html`<${Volumes} kind="iso" ...${properties} />`;
 function Templates({ view, canAct, canApprove, run }) {
   const [dialog, open] = useState(null);
   const templates = view.list("templates");
+  const remove = ({ name }) => {
+    const disks = view.list("volumes").filter((volume) => volume.template === name);
+    const details = html`<${Names} names=${disks.map((disk) => `${disk.name} (${size(disk.sizeMiB)})`)} />`;
+    attempt("delete-template", [name], () => request("DELETE", `/templates/${part(name)}`), { details });
+  };
   return html`
     <${Card}
       title="Templates"
@@ -296,7 +302,7 @@ function Templates({ view, canAct, canApprove, run }) {
                         "done",
                         () => run("PATCH", `/templates/${part(template.name)}`, { approved: true }),
                       ],
-                    ["Delete", "trash", () => run("DELETE", `/templates/${part(template.name)}`), "danger"],
+                    menuItem("delete-template", () => remove(template)),
                   ]}
                 />
               `}

@@ -1,11 +1,12 @@
 // What runs now, and what has ended.
-import { html, useState } from "../base/preact.js";
+import { html } from "../base/preact.js";
 import { part, request } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
 import { count, digits, duration, taskStatus, taskWord } from "../base/words.js";
-import { Button, Empty, Heading, ProblemBox, Progress, Time } from "../components/basics.js";
+import { Button, Empty, Heading, Progress, Time } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Status } from "../components/icon.js";
 import { Rows } from "../components/rows.js";
 
@@ -41,13 +42,13 @@ function pageOf(task, view) {
 export function TasksScreen() {
   const view = usePool();
   const session = useSession();
-  const [problem, fail] = useState(null);
   const chosen = readRoute().query.get("status") ?? "";
   const tasks = view.once("tasks by age", () =>
     [...view.tasks.values()].sort((a, b) => isOpen(b) - isOpen(a) || b.id - a.id),
   );
   const shown = FILTERS[chosen] ? tasks.filter(FILTERS[chosen][1]) : tasks;
-  const cancel = (task) => request("DELETE", `/tasks/${task.id}`).then(() => fail(null), fail);
+  const cancel = (task) =>
+    attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${task.id}`));
   const columns = [
     {
       id: "name",
@@ -109,7 +110,6 @@ export function TasksScreen() {
   const running = tasks.filter(isOpen).length;
   return html`
     <${Heading} title="Tasks" note=${running ? `${count(running, "task")} running` : view.isComplete && "Nothing is running"} />
-    <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
     <div class="filters">
       <div class="chips" role="group" aria-label="Status">
         <button type="button" aria-pressed=${!chosen} onClick=${() => setQuery({ status: "" })}>

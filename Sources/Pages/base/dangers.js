@@ -1,0 +1,63 @@
+// The table of actions, with the danger of each. Buttons, menus, the palette and the bulk bar ask it whether people must confirm.
+
+/** It interrupts nothing and loses nothing. */
+const HARMLESS = "harmless";
+/** It interrupts somebody's work, and another action undoes it. People confirm it, except on the page of its object. */
+const DISRUPTIVE = "disruptive";
+/** It can lose data or access. People always confirm it. */
+const DESTRUCTIVE = "destructive";
+
+const deletion = (noun, warning, word = "Delete") => ({ word, noun, icon: "trash", danger: DESTRUCTIVE, warning });
+
+/**
+ * `needs`: the operation that a machine must allow. `alias`: another word that people search for. `about`: a help in menus.
+ * `noun`: the kind of the object, if it is no machine. `warning`: the consequence, for the confirmation.
+ */
+export const ACTIONS = {
+  start: { word: "Start", icon: "running", danger: HARMLESS, needs: "start" },
+  resume: { word: "Resume", icon: "running", danger: HARMLESS, needs: "resume" },
+  unpause: { word: "Unpause", icon: "running", danger: HARMLESS, needs: "unpause" },
+  stop: { word: "Stop", icon: "stop", danger: DESTRUCTIVE, needs: "stop", body: {}, hasWays: true },
+  reboot: { word: "Reboot", icon: "reboot", danger: DESTRUCTIVE, needs: "reboot", body: {}, hasWays: true },
+  pause: {
+    word: "Pause", icon: "paused", danger: DISRUPTIVE, needs: "pause", about: "It stands still, and keeps its memory",
+    warning: "A paused machine does no work until you unpause it.",
+  },
+  suspend: {
+    word: "Suspend", icon: "suspended", danger: DISRUPTIVE, needs: "suspend", about: "Its memory goes to a disk until it resumes",
+    warning: "A suspended machine does no work until you resume it.",
+  },
+  migrate: {
+    word: "Migrate", alias: "move", icon: "migrate", danger: DISRUPTIVE, needs: "migrate", body: {}, about: "It moves to another server",
+    warning: "The pool chooses another server. A guest may be suspended while it moves.",
+  },
+  "reset-status": { word: "Clear error", icon: "done", danger: HARMLESS, needs: "reset-status" },
+
+  "cancel-task": { word: "Cancel task", danger: DISRUPTIVE, warning: "The unfinished work of the task is discarded." },
+  "lock-account": { word: "Lock", noun: "account", icon: "lock", danger: DISRUPTIVE, warning: "The account cannot use the pool any more." },
+  "unlock-account": { word: "Unlock", noun: "account", icon: "lock", danger: HARMLESS },
+  "declare-dead": { word: "Declare dead", icon: "error", danger: DESTRUCTIVE },
+  detach: { word: "Detach", danger: DESTRUCTIVE },
+  "delete-machine": deletion("", "The pool forgets the machine and its configuration. This cannot be undone."),
+  "delete-volume": deletion(""),
+  "delete-template": deletion("template", "The template is deleted together with its disks."),
+  "delete-tag": deletion("tag", "Rules and filters with this tag no longer select the machine."),
+  "delete-rule": deletion("rule", "The pool no longer follows this rule when it places machines."),
+  "delete-group": deletion("group", "The group is deleted together with its limits."),
+  "delete-account": deletion("account", "Its sessions and tokens end at once. Its machines stay."),
+  "end-token": deletion("", "The browser or script that uses it loses its access at once.", "End"),
+  "revoke-join-token": deletion("token", "No server can join with this token any more.", "Revoke"),
+  "remove-server": deletion("server", "The server leaves the pool for good. To return, it must join again.", "Remove"),
+};
+
+export const isDestructive = (action) => ACTIONS[action].danger === DESTRUCTIVE;
+
+/** `isOwnPage`: the screen shows only the object of the action. `isGuess`: the page has completed what somebody typed. */
+export const mustConfirm = (action, { isOwnPage, isGuess } = {}) =>
+  Boolean(isGuess) || isDestructive(action) || (ACTIONS[action].danger === DISRUPTIVE && !isOwnPage);
+
+/** The entry of a `Menu`. */
+export function menuItem(action, run) {
+  const { word, icon, about } = ACTIONS[action];
+  return [word, icon, run, isDestructive(action) ? "danger" : "", about];
+}

@@ -1,0 +1,79 @@
+// The question before a dangerous action. It names the objects, and the action reaches only these.
+import { html, useLayoutEffect, useState } from "../base/preact.js";
+import { ACTIONS, isDestructive, mustConfirm } from "../base/dangers.js";
+import { count, digits } from "../base/words.js";
+import { FormDialog } from "./dialog.js";
+
+const MOST_NAMES = 200;
+const WAYS = {
+  guest: ["Ask the guest to shut down", "It takes as long as it needs.", {}],
+  timeout: ["Ask, and switch off after 60 seconds", "For guests that do not always answer.", { timeoutSeconds: 60 }],
+  force: ["Switch off now", "Like pulling the plug. Data that was not written is lost.", { force: true }],
+};
+
+export const Names = ({ names }) => html`
+  <ul class="names">
+    ${names.slice(0, MOST_NAMES).map((name) => html`<li key=${name}>${name}</li>`)}
+    ${names.length > MOST_NAMES && html`<li>and ${digits(names.length - MOST_NAMES)} more</li>`}
+  </ul>
+`;
+
+/** For an action whose question has fields of its own. All others use `attempt`. */
+export function Confirmation({ action, names, children, ...rest }) {
+  const { word, noun, warning } = ACTIONS[action];
+  const objects = names.length === 1 ? [noun, names[0]].filter(Boolean).join(" ") : count(names.length, noun || "machine");
+  return html`
+    <${FormDialog} title=${`${word} ${objects}?`} action=${word} kind=${isDestructive(action) ? "danger" : "primary"} ...${rest}>
+      ${warning && html`<p>${warning}</p>`}
+      ${children}
+      ${names.length > 1 && html`<${Names} names=${names} />`}
+    <//>
+  `;
+}
+
+const Ways = () => html`
+  <fieldset class="choices">
+    <legend class="hidden">How</legend>
+    ${Object.entries(WAYS).map(([id, [title, help]], index) => html`
+      <label key=${id}>
+        <input type="radio" name="way" value=${id} data-focus=${index === 0} defaultChecked=${index === 0} />
+        <span>
+          ${title}
+          <small>${help}</small>
+        </span>
+      </label>
+    `)}
+  </fieldset>
+`;
+
+let show;
+
+/**
+ * Runs an action, after a question if the table of actions wants one. The question shows a problem that `run` throws.
+ * @param run gets the body of the request, if the question has chosen one
+ * @param options those of `mustConfirm`, and `details` for the question
+ */
+export function attempt(action, names, run, options = {}) {
+  if (mustConfirm(action, options)) show({ action, names, run, details: options.details });
+  else run();
+}
+
+/** The place of the question of `attempt`. The question ends with its screen. */
+export function Question({ screen }) {
+  const [question, set] = useState(null);
+  show = set;
+  useLayoutEffect(() => set(null), [screen]);
+  if (!question) return null;
+  const { action, names, run, details } = question;
+  return html`
+    <${Confirmation}
+      key=${`${action} ${names}`}
+      action=${action}
+      names=${names}
+      onClose=${() => set((shown) => (shown === question ? null : shown))}
+      onSubmit=${(form) => run(WAYS[form.get("way")]?.[2])}>
+      ${ACTIONS[action].hasWays && html`<${Ways} />`}
+      ${details}
+    <//>
+  `;
+}
