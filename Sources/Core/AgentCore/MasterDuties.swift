@@ -91,14 +91,12 @@ extension Agent {
     /// The reports about servers that have become reachable or unreachable.
     private func reachabilityReports() -> [MissingReport] {
         let changed = state.servers.values.filter { server in
-            // A blocked server has no session, but it must not be declared dead while it answers.
-            let isBlocked = server.obstacle != nil
-            guard !server.isRemoved, server.isSessionOpen || isBlocked else { return false }
+            guard !server.isRemoved, server.isSessionOpen else { return false }
             // This server can always reach itself, whatever a former master has committed.
-            guard server.id != identity.server else { return !server.isReachable && (isBlocked || session.number == server.session) }
+            guard server.id != identity.server else { return !server.isReachable && session.number == server.session }
             let isHeard = duties.silence(of: server.id, at: now.monotonic) < settings.unreachableAfter
             guard isHeard != server.isReachable else { return false }
-            return !isHeard || isBlocked || isBack(server)
+            return !isHeard || isBack(server)
         }
         return changed.sorted { $0.id < $1.id }.map { server in
             MissingReport(

@@ -129,7 +129,6 @@ extension PoolState {
         if server.isSessionOpen { endMigrations(with: server, event: "restarted its agent during the migration", wasBooted: false, entry) }
         servers[id]?.isSessionOpen = false
         servers[id]?.obstacle = obstacle
-        servers[id]?.isReachable = true
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .sessionBlocked,
@@ -194,11 +193,6 @@ extension PoolState {
     mutating func changeReachability(
         _ id: ServerID, _ session: SessionNumber, _ isReachable: Bool, _ entry: PoolEntry
     ) throws(Refused) -> CommandResult {
-        if let blocked = servers[id], blocked.obstacle != nil, blocked.session == session {
-            // It has no session, so only `declareDead` depends on this.
-            servers[id]?.isReachable = isReachable
-            return .none
-        }
         let server = try self.server(id, in: session)
         guard server.isReachable != isReachable else { return .none }
         guard isReachable else {
