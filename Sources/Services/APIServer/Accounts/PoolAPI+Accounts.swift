@@ -38,7 +38,14 @@ extension PoolAPI {
             lifetimeMilliseconds: try wanted.ttlSeconds.map { (seconds) throws(APIRefusal) in try Self.accountLifetime(seconds) })
         var withoutPassword = wanted
         withoutPassword.password = nil
-        let digested = definition.password.map { $0.hash + ((try? APIJSON.bytes(of: withoutPassword)) ?? []) } ?? body
+        var digested = body
+        if let record = definition.password {
+            do {
+                digested = record.hash + (try APIJSON.bytes(of: withoutPassword))
+            } catch {
+                preconditionFailure("a request of texts and integers can always be encoded")
+            }
+        }
         return try await write(
             .createAccount(definition), for: request, body: digested, status: 201,
             headers: [APIReply.Header("Location", "/v1/accounts/\(PercentText.encode(wanted.name))")],
