@@ -135,7 +135,7 @@ let services: [Target] = [
         "AgentRuntime", floor: "Services",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "WireFormat", "EventLoops", "OpenSSLTransport",
-            "ConsoleStreams", "Logging", "NIOCore", "CoreMetrics",
+            "ConsoleStreams", "Logging", "NIOCore", "NIOPosix", "CoreMetrics",
         ]),
     room(
         "PeerNetworking", floor: "Services",
@@ -148,10 +148,10 @@ let services: [Target] = [
         mayImport: [
             "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
             "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics",
-            "EventLoops", "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics", "HTTPTypes",
+            "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics", "HTTPTypes",
             "HummingbirdCore", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
         ],
-        // This keeps the asynchronous calls of a quick request on its event loop.
+        // An asynchronous call then runs where its caller runs, which saves changes of the thread.
         settings: [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
     room(
         "APIClient", floor: "Services",
@@ -248,7 +248,7 @@ let testTargets: [Target] = [
             "AgentPorts", "APIDocuments", "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "AgentCore", "PoolModel",
             "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "HummingbirdCore", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix",
             "CZlib",
-            "UsageRecords", "CoreMetrics", "WebPages", "EventLoops",
+            "UsageRecords", "CoreMetrics", "WebPages",
         ]),
     tests(
         of: "APIClient",

@@ -60,6 +60,10 @@ actor FakePool: PoolGateway {
         return .value(body(consistency == .stale ? staleState ?? state : state, context), context)
     }
 
+    func rehearse(_ entry: PoolEntry) async -> GatewayRead<PoolRefusal?> {
+        await read(.linearizable) { state, _ in state.forReaders(trying: entry).refusal(of: entry) }
+    }
+
     func taskProgress() async -> [TaskProgress] {
         progressReads += 1
         return progress

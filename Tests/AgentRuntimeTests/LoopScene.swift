@@ -153,6 +153,7 @@ final class FakePeers: PeerPort {
 
     func send(_ message: PeerMessage, to server: ServerID) { state.withLock { $0.append("send") } }
     func setPeers(_ peers: [PeerDescription]) { state.withLock { $0.append("peers") } }
+    func setDismissed(_ servers: [PeerDescription]) {}
     func goodbye() { state.withLock { $0.append("goodbye") } }
 }
 
@@ -207,6 +208,7 @@ struct FakeSnapshots: SnapshotEncoding {
 
 /// Creates no authority, and ignores new ones.
 struct FakeAuthority: AuthorityPort {
+    func useCertificate(_ certificate: WebCertificate?) async {}
     func makeAuthority() async -> PoolAuthority? { nil }
     func useAuthority(_ authority: PoolAuthority) async {}
 }

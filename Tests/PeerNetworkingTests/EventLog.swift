@@ -34,6 +34,8 @@ final class EventLog: PeerEventReceiver {
     func connected(_ server: ServerID) { append(.connected(server)) }
     func unreachable(_ server: ServerID) { append(.unreachable(server)) }
     func connectionClosed(_ server: ServerID) { append(.connectionClosed(server)) }
+    func dismissed(by server: ServerID) { superseded(by: server) }
+
     func superseded(by server: ServerID) { append(.superseded(by: server)) }
 
     private func append(_ event: PeerEvent) { state.withLock { $0.append(event) } }

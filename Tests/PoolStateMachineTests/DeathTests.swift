@@ -77,7 +77,7 @@ struct DeathTests {
         #expect(try pool.beta.death == nil)
     }
 
-    @Test("a server whose agent was stopped or waits for an operator can be declared dead too", arguments: [true, false])
+    @Test("a server whose agent was stopped can be declared dead too; a blocked one only when it is silent", arguments: [true, false])
     func takesClosedSessions(isReleased: Bool) throws {
         var pool = try Lost()
         let session = try pool.beta.session
@@ -86,6 +86,10 @@ struct DeathTests {
             isReleased
                 ? .released(server: PoolScene.two, session: session)
                 : .sessionBlocked(server: PoolScene.two, session: session, obstacle: "A service is on."), by: .server(PoolScene.two))
+        if !isReleased {
+            expectRefused(try pool.declare(), .serverAlive)
+            pool.scene.reach(PoolScene.two, false)
+        }
 
         let outcome = try pool.declare()
 

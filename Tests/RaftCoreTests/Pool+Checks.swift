@@ -22,7 +22,7 @@ extension Pool {
             case .readRefused(let token, _):
                 if openReads.removeValue(forKey: token) == nil { violations.append("read \(token) was answered twice") }
             case .entriesLost(let index): violations.append("server \(server) has lost entries up to \(index)")
-            case .statusChanged, .configurationChanged, .notice, .peerNotice: break
+            case .statusChanged, .configurationChanged, .notice, .peerNotice, .checkSnapshot: break
             }
             answers.append((server, effect))
         }

@@ -372,7 +372,7 @@ extension ScenarioPlayer {
     func lookAtDevices(_ words: [String], in scene: PoolSimulation) throws -> String {
         let machine = try scene.machine(try word(words, 1))
         let settings = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").settings
-        let written = Dictionary(settings.devices((machine.uuid.high, machine.uuid.low)).map { ($0.device, $0.element) }) { $1 }
+        let written = Dictionary(settings.devices(machine.requirements.interfaces.map(\.address)).map { ($0.device, $0.element) }) { $1 }
         guard let server = machine.placement.flatMap({ scene.servers[$0.server] }),
             let domain = server.host.domainReports.first(where: { $0.ownership?.machine == machine.id })
         else { return "it has no domain" }

@@ -3,7 +3,7 @@ import VMConfigFile
 
 @Suite("Adding and removing the devices of a configuration")
 struct DeviceEditTests {
-    private static let uuid: (high: UInt64, low: UInt64) = (0x7A1D_3C0E_4B6F_4E0E, 0x9F57_2F1F_0AB3_6C11)
+    private static let addresses: [UInt64?] = [0x0200_0700_0001, 0x0200_0700_0002]
     private static let text = """
         # a comment
         name = 'web01'
@@ -17,7 +17,7 @@ struct DeviceEditTests {
         """
 
     private func edit(_ edit: DeviceEdit, _ text: String = text) throws -> EditedConfiguration {
-        try DomainConfigurationText.parse(text, file: "vm.cfg").edited(by: edit, uuid: Self.uuid)
+        try DomainConfigurationText.parse(text, file: "vm.cfg").edited(by: edit, addresses: Self.addresses)
     }
 
     private func refusal(_ edit: DeviceEdit, _ text: String = text) throws -> DeviceEditRefusal {
@@ -107,7 +107,7 @@ struct DeviceEditTests {
     func readsElements() throws {
         let settings = try DomainConfigurationText.parse(Self.text, file: "vm.cfg").settings
 
-        for (device, element) in settings.devices(Self.uuid) {
+        for (device, element) in settings.devices(Self.addresses) {
             if device.contains(":") {
                 #expect(try DeviceElement.interface(element).mac?.description == device)
             } else {

@@ -101,7 +101,7 @@ struct HostileEditTests {
             guard case .success(let before) = Result(catching: { try read(text) }) else { continue }
             accepted += 1
 
-            var after = try read(before.edited(by: .attachDisk("/n,raw,xvdz,w"), uuid: (1, 2)).text).settings
+            var after = try read(before.edited(by: .attachDisk("/n,raw,xvdz,w"), addresses: []).text).settings
 
             #expect(after.disks.popLast()?.target == "/n")
             after.keyOrder = before.settings.keyOrder

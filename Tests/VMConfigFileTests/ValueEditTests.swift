@@ -33,15 +33,16 @@ struct ValueEditTests {
     @Test("the text with the present values keeps the UUID, so generated MAC addresses stay")
     func keepsIdentity() throws {
         let uuid = "0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01"
-        let words: (high: UInt64, low: UInt64) = (0x0c36_bd52_9f2e_4cf2, 0xb9a8_2a4c_8d2f_7a01)
-        let kept = KeptValues(uuid: uuid, memoryMebibytes: 1_024, maximumMemoryMebibytes: 2_048, virtualCPUs: 1, maximumVirtualCPUs: 1)
+        let addresses: [UInt64?] = [0x0200_0700_0001, 0x0200_0700_0002]
+        var kept = KeptValues(uuid: uuid, memoryMebibytes: 1_024, maximumMemoryMebibytes: 2_048, virtualCPUs: 1, maximumVirtualCPUs: 1)
+        kept.addresses = addresses
         let before = try DomainConfigurationText.parse(text, file: "").settings
 
         let present = try DomainConfigurationText.present(text, with: kept)
         let settings = try DomainConfigurationText.parse(present, file: "").settings
 
         #expect(settings.uuid == uuid && settings.memoryMebibytes == 1_024 && settings.maximumMemoryMebibytes == 2_048)
-        #expect(settings.devices(words).map(\.device) == before.devices(words).map(\.device))
+        #expect(settings.devices([]).map(\.device) == before.devices(addresses).map(\.device))
         #expect(try DomainConfigurationText.present(present, with: kept) == present)
         #expect(!present.contains("maxvcpus"))
     }

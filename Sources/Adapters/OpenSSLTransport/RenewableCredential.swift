@@ -10,6 +10,8 @@ package final class RenewableCredential: Sendable {
     package let peer: CurrentTLSContext
     /// The context for new connections to the query port.
     package let query: CurrentTLSContext
+    /// The organisation's certificate, which the query port shows to browsers.
+    package let web = CurrentWebCredential()
 
     private let serverID: UInt64
     private let key: PrivateKey
@@ -37,7 +39,7 @@ package final class RenewableCredential: Sendable {
         file = certificateFile
         current = Mutex(credential.certificate)
         peer = CurrentTLSContext(try Self.peerContext(authority, servers, credential))
-        query = CurrentTLSContext(try Self.queryContext(authority, credential))
+        query = CurrentTLSContext(try Self.queryContext(authority, credential, web))
     }
 
     /// The certificate that new connections use now.
@@ -59,18 +61,20 @@ package final class RenewableCredential: Sendable {
     ///
     /// The key stays the same, because the pool's state knows this server by its fingerprint. If the renewal fails, the old certificate
     /// stays in use. Only one caller may call this at a time.
-    package func renew(at time: CertificateTime) throws(TLSError) {
+    ///
+    /// - Parameter names: other host names and IP addresses for the certificate. Nil keeps the present ones.
+    package func renew(at time: CertificateTime, names: [String]? = nil) throws(TLSError) {
         let authority = authority
         let credential: TLSCredential
         do throws(CertificateError) {
             let next = try authority.issueServerCertificate(
-                id: serverID, for: SigningRequest(key: key), names: certificate.names, at: time)
+                id: serverID, for: SigningRequest(key: key), names: names ?? certificate.names, at: time)
             credential = try TLSCredential(certificate: next, key: key)
         } catch {
             throw .configurationRefused(error)
         }
         let peerContext = try Self.peerContext(authority, servers, credential)
-        let queryContext = try Self.queryContext(authority, credential)
+        let queryContext = try Self.queryContext(authority, credential, web)
         // Write the file first. Otherwise the server could show an older certificate after a crash than before it.
         do throws(CertificateError) {
             try credential.certificate.write(to: file)
@@ -95,7 +99,9 @@ package final class RenewableCredential: Sendable {
         try TLSContext(.peer(pool: authority.pool, servers: servers, credential: credential))
     }
 
-    private static func queryContext(_ authority: CertificateAuthority, _ credential: TLSCredential) throws(TLSError) -> TLSContext {
-        try TLSContext(.queryServer(pool: authority.pool, authority: authority.certificate, credential: credential))
+    private static func queryContext(_ authority: CertificateAuthority, _ credential: TLSCredential, _ web: CurrentWebCredential)
+        throws(TLSError) -> TLSContext
+    {
+        try TLSContext(.queryServer(pool: authority.pool, authority: authority.certificate, credential: credential), web: web)
     }
 }

@@ -22,6 +22,15 @@ enum SubjectAlternativeNames {
         withNames(OpaquePointer(X509V3_get_d2i(extensions, NID_subject_alt_name, nil, nil)), identity(in:))
     }
 
+    /// The DNS names of a certificate from outside. A name may begin with `*.`.
+    static func dnsPatterns(of certificate: OpaquePointer) -> [String] {
+        withNames(OpaquePointer(X509_get_ext_d2i(certificate, NID_subject_alt_name, nil, nil))) { names -> [String] in
+            let all = (0..<max(0, ovm_sk_GENERAL_NAME_num(names))).compactMap { ovm_sk_GENERAL_NAME_value(names, $0) }
+            let texts = all.filter { $0.pointee.type == GEN_DNS }.map { text(of: $0.pointee.d.dNSName) }
+            return texts.filter { isDNSName($0.hasPrefix("*.") ? String($0.dropFirst(2)) : $0) }
+        } ?? []
+    }
+
     private static func withNames<Result>(_ names: OpaquePointer?, _ body: (OpaquePointer) -> Result?) -> Result? {
         guard let names else { return nil }
         defer { ovm_sk_GENERAL_NAME_pop_free(names) }

@@ -18,20 +18,22 @@ package final class TLSContext: @unchecked Sendable {
     /// The configuration of this context.
     package let configuration: TLSConfiguration
     let verifier: PeerVerifier
+    private let web: CurrentWebCredential?
 
     /// The largest size of the certificates that a peer may present, in bytes.
     private static let peerChainByteLimit = 32 * 1024
     private static let chainDepth: Int32 = 1
     /// Public authorities issue certificates through others.
     private static let websiteChainDepth: Int32 = 8
-    private static let securityLevel: Int32 = 2
+    static let securityLevel: Int32 = 2
     private static let cipherListTLS12 = "ECDHE+AESGCM:ECDHE+CHACHA20"
     private static let groups = "X25519:P-256"
 
     /// Makes a context.
     ///
+    /// - Parameter web: the certificate for clients that ask for one of its names.
     /// - Throws: ``TLSError/libraryFailed(operation:queue:)`` or ``TLSError/authoritiesUnreadable(path:queue:)``.
-    package init(_ configuration: TLSConfiguration) throws(TLSError) {
+    package init(_ configuration: TLSConfiguration, web: CurrentWebCredential? = nil) throws(TLSError) {
         ERR_clear_error()
         guard let handle = SSL_CTX_new(TLS_method()) else {
             throw .libraryFailed(operation: "making a TLS context", queue: OpenSSLFailure.takeQueue())
@@ -39,9 +41,13 @@ package final class TLSContext: @unchecked Sendable {
         self.handle = handle
         self.configuration = configuration
         verifier = PeerVerifier(configuration)
+        self.web = web
         try restrictProtocol()
         try presentCredential()
         try demandCertificate()
+        guard web != nil else { return }
+        SSL_CTX_set_cert_cb(
+            handle, { ssl, _ in ssl.flatMap { TLSSession.session(of: $0)?.context.web?.credential?.present(in: $0) } ?? 1 }, nil)
     }
 
     deinit { SSL_CTX_free(handle) }

@@ -22,6 +22,15 @@ package enum ProcessSettings {
         setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
     }
 
+    /// Gives the calling thread priority over all others, if the process may do that. Its child threads and programs do not inherit it.
+    package static func preferThisThread() {
+        var parameters = sched_param()
+        let resetOnFork: Int32 = 0x4000_0000
+        guard sched_setscheduler(0, SCHED_OTHER | resetOnFork, &parameters) == 0 else { return }
+        // On Linux, the priority belongs to the thread (setpriority(2)).
+        setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, -10)
+    }
+
     /// The name of this server, up to the first dot.
     package static var hostName: String {
         var buffer = [CChar](repeating: 0, count: 256)

@@ -9,16 +9,19 @@ extension SimulatedHostModel {
 
     /// Returns the devices of a new domain. An unreadable configuration has none, because a simulated host needs no other part of it.
     static func devices(of specification: DomainSpecification) -> [String: String] {
-        guard let settings = settings(specification.configuration) else { return [:] }
-        let uuid = (specification.uuid.high, specification.uuid.low)
-        return Dictionary(settings.devices(uuid).map { ($0.device, $0.element) }) { $1 }
+        Dictionary((settings(of: specification)?.devices([]) ?? []).map { ($0.device, $0.element) }) { $1 }
     }
 
     /// Returns the part of a configuration that a simulated host receives.
-    static func deviceText(of specification: DomainSpecification) -> String? { settings(specification.configuration)?.deviceText }
+    static func deviceText(of specification: DomainSpecification) -> String? { settings(of: specification)?.deviceText }
 
-    private static func settings(_ text: String) -> DomainSettings? {
-        do throws(DomainConfigurationError) { return try DomainConfigurationText.parse(text, file: "vm.cfg").settings } catch { return nil }
+    private static func settings(of specification: DomainSpecification) -> DomainSettings? {
+        var settings: DomainSettings
+        do throws(DomainConfigurationError) {
+            settings = try DomainConfigurationText.parse(specification.configuration, file: "vm.cfg").settings
+        } catch { return nil }
+        settings.writeOutAddresses(specification.requirements.interfaces.map(\.address))
+        return settings
     }
 
     /// Rejects an impossible device change. The guest must run, and the host must have the disk or bridge. Repeating a completed change is

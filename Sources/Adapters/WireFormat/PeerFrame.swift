@@ -37,16 +37,22 @@ package struct PeerHello: Hashable, Sendable {
     package let channel: PeerChannel
     package let wireVersion: UInt32
     package let generation: PoolGeneration
+    /// `HOST:PORT` at which the sender listens. Empty if it does not know.
+    package let address: String
+    /// Whether the receiver is out of the pool for good.
+    package let isDismissal: Bool
 
     package init(
         pool: PoolID, server: ServerID, channel: PeerChannel, wireVersion: UInt32 = WireVersion.frames,
-        generation: PoolGeneration = .first
+        generation: PoolGeneration = .first, address: String = "", isDismissal: Bool = false
     ) {
         self.pool = pool
         self.server = server
         self.channel = channel
         self.wireVersion = wireVersion
         self.generation = generation
+        self.address = address
+        self.isDismissal = isDismissal
     }
 }
 
@@ -142,6 +148,8 @@ extension WirePeerFrame {
                 $0.channel = hello.channel.rawValue
                 $0.wireVersion = hello.wireVersion
                 $0.generation = hello.generation.number
+                $0.address = hello.address
+                $0.isDismissal = hello.isDismissal
             }
         case .message(.raft(let message)): raft = WireRaftMessage(message)
         case .message(.forward(let entry)): forward = WirePoolEntry(entry)
@@ -196,10 +204,12 @@ extension WirePeerFrame {
         switch kind {
         case .hello(let wire):
             guard let channel = PeerChannel(rawValue: wire.channel) else { throw .unknown("hello.channel") }
+            guard wire.address.utf8.count <= PoolLimits.addressBytes else { throw .outOfRange("hello.address") }
             return .hello(
                 PeerHello(
                     pool: wire.pool.model, server: try WireField.server(wire.server, "hello.server"), channel: channel,
-                    wireVersion: wire.wireVersion, generation: PoolGeneration(wire.generation)))
+                    wireVersion: wire.wireVersion, generation: PoolGeneration(wire.generation), address: wire.address,
+                    isDismissal: wire.isDismissal))
         case .raft(let wire): return .message(.raft(try wire.model()))
         case .forward(let wire): return .message(.forward(try wire.model()))
         case .forwardRefused(let wire):

@@ -70,11 +70,18 @@ extension WireGroupState {
         id = group.id.number
         name = group.name.text
         quota = WireQuota(group.quota)
+        bin = group.bin.map { space in .with { ($0.untilMilliseconds, $0.mebibytes) = (space.until.milliseconds, Int64(space.size.count)) }
+        }
         changedAt = group.changedAt.number
     }
 
     func model() throws(WireError) -> AccountGroup {
-        AccountGroup(
+        var group = AccountGroup(
             id: GroupID(id), name: try WireField.groupName(name), quota: try quota.model(), changedAt: LogIndex(changedAt))
+        group.bin = try bin.converted { (space) throws(WireError) in
+            BinnedSpace(
+                until: PoolTime(milliseconds: space.untilMilliseconds), size: Mebibytes(try WireField.amount(space.mebibytes, "group.bin")))
+        }
+        return group
     }
 }

@@ -45,6 +45,7 @@ extension WireCommand {
                     $0.isReachable = isReachable
                 })
         case .rotateAuthority: .rotateAuthority(true)
+        case .setCertificate(let web): .setCertificate(.with { if let web { $0.certificate = WireWebCertificate(web) } })
         case .replaceAuthority(let authority, let index):
             .replaceAuthority(
                 .with {
@@ -152,6 +153,7 @@ extension WireCommand {
         case .cancelTask(let task): return .cancelTask(TaskID(task))
         case .createRule(let wire): return .createRule(try wire.model())
         case .rotateAuthority: return .rotateAuthority
+        case .setCertificate(let wire): return .setCertificate(wire.hasCertificate ? try wire.certificate.model() : nil)
         case .replaceAuthority(let wire): return .replaceAuthority(try wire.authority.model(), asOf: LogIndex(wire.asOf))
         case .createCredential(let wire): return .createAccount(try wire.model())
         case .createGroup(let wire): return .createGroup(try wire.model())
@@ -179,6 +181,7 @@ extension WireHello {
         agentVersion = hello.agentVersion
         facts = WireFacts(hello.facts)
         strays = hello.strays.map { WireStray($0) }
+        if let known = hello.addresses { addresses = .with { ($0.peer, $0.query) = (known.peer, known.query) } }
     }
 
     func model() throws(WireError) -> ServerHello {
@@ -186,7 +189,8 @@ extension WireHello {
             server: try WireField.server(server, "hello.server"), session: SessionNumber(session), boot: boot.model, run: run.model,
             storage: storage.model, hardware: hasHardware ? hardware.model : nil,
             formatVersion: try WireField.amount(formatVersion, "hello.format_version"),
-            agentVersion: agentVersion, facts: try facts.model(), strays: strays.map(\.model))
+            agentVersion: agentVersion, facts: try facts.model(), strays: strays.map(\.model),
+            addresses: hasAddresses ? ServerAddresses(peer: addresses.peer, query: addresses.query) : nil)
     }
 }
 

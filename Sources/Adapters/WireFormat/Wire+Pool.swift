@@ -17,6 +17,22 @@ extension WireAuthority {
     }
 }
 
+extension WireWebCertificate {
+    init(_ certificate: WebCertificate) {
+        self.init()
+        chain = Data(certificate.chain)
+        privateKey = Data(certificate.privateKey)
+        names = certificate.names
+        expiresAtMilliseconds = certificate.expiresAt.milliseconds
+    }
+
+    func model() throws(WireError) -> WebCertificate {
+        let end = try WireField.amount(expiresAtMilliseconds, "certificate.expires_at_milliseconds")
+        return WebCertificate(
+            chain: Array(chain), privateKey: Array(privateKey), names: names, expiresAt: PoolTime(milliseconds: Int64(end)))
+    }
+}
+
 extension WireCreatePool {
     init(_ foundation: PoolFoundation) {
         self.init()
@@ -45,6 +61,7 @@ extension WireChangeSettings {
         releasedPaths = change.releasedPaths
         unreleasedPaths = change.unreleasedPaths
         correctsTime = change.correctsTime
+        if let chosen = change.voters { voters = .with { $0.servers = chosen.map { WireField.text($0) } } }
     }
 
     func model() throws(WireError) -> PoolSettingsChange {
@@ -53,6 +70,6 @@ extension WireChangeSettings {
             voterLimit: hasVoterLimit ? try WireField.amount(voterLimit, "settings.voter_limit") : nil,
             voterReplacement: hasVoterReplacementNanoseconds ? .nanoseconds(voterReplacementNanoseconds) : nil,
             sharedPaths: sharedPaths, unsharedPaths: unsharedPaths, releasedPaths: releasedPaths, unreleasedPaths: unreleasedPaths,
-            correctsTime: correctsTime)
+            correctsTime: correctsTime, voters: hasVoters ? try voters.servers.converted(WireField.member) : nil)
     }
 }

@@ -28,6 +28,9 @@ extension WirePoolSnapshot {
         appliedIndex = parts.appliedIndex.number
         nextServer = parts.nextServer
         nextMachine = parts.nextMachine
+        lastAddress = parts.lastAddress
+        chosenVoters = parts.settings.voters.map(\.number)
+        if let web = parts.authority.web { webCertificate = WireWebCertificate(web) }
         membersChangedAt = parts.membersChangedAt.number
         servers = parts.servers.map { WireServerState($0) }
         machines = parts.machines.map { WireMachineState($0) }
@@ -64,6 +67,11 @@ extension WirePoolSnapshot {
         parts.appliedIndex = LogIndex(appliedIndex)
         parts.nextServer = nextServer
         parts.nextMachine = nextMachine
+        parts.lastAddress = lastAddress & 0xFF_FFFF
+        parts.settings.voters = try chosenVoters.converted { (number) throws(WireError) in
+            try WireField.server(number, "snapshot.chosen_voters")
+        }
+        if hasWebCertificate { parts.authority.web = try webCertificate.model() }
         parts.membersChangedAt = LogIndex(membersChangedAt)
         parts.servers = try servers.converted { (wire) throws(WireError) in try wire.model() }
         parts.machines = try machines.converted { (wire) throws(WireError) in try wire.model() }

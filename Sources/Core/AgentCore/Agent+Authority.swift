@@ -26,8 +26,16 @@ extension Agent {
         return !members.contains { state.servers[$0]?.isRemoved == true }
     }
 
-    /// Switches this server to the authority in the applied state.
+    mutating func useCertificate(of state: PoolState, _ effects: inout [AgentEffect]) {
+        guard state.authority.web != usedCertificate else { return }
+        usedCertificate = state.authority.web
+        effects.append(.useCertificate(usedCertificate))
+    }
+
+    /// Switches this server to the authority and the certificate in the applied state. During a replay, that state has replaced ones.
     mutating func useAuthority(_ effects: inout [AgentEffect]) {
+        guard let index = session.startIndex, state.appliedIndex >= index else { return }
+        useCertificate(of: state, &effects)
         guard let current = state.authority.current, current.key != usedAuthority else { return }
         usedAuthority = current.key
         effects.append(.useAuthority(current))

@@ -28,6 +28,7 @@ extension Agent {
             case .restore(let snapshot):
                 restore(snapshot, &effects)
                 if !isHalted { queue.append(contentsOf: raft.step(.applied(snapshot.index), at: now.monotonic)) }
+            case .checkSnapshot(let snapshot): effects.append(.decodeSnapshot(snapshot.data, index: snapshot.index))
             case .proposalAppended: break
             case .proposalRefused(let token, let refusal): proposalRefused(token, refusal)
             case .readReady(let token, let index): readReady(token, index: index, &effects)
@@ -98,7 +99,8 @@ extension Agent {
 
     private mutating func restore(_ snapshot: RaftSnapshot, _ effects: inout [AgentEffect]) {
         do {
-            state = try decoder.decode(snapshot.data)
+            // The decoded state is gone only if a newer snapshot has arrived while this one was written.
+            state = if let decoded = snapshots.takeDecoded(at: snapshot.index) { decoded } else { try decoder.decode(snapshot.data) }
         } catch {
             halt(error.ofStoredSnapshot.message, &effects)
             return
@@ -125,7 +127,7 @@ extension Agent {
             if hello.server == identity.server, state.servers[identity.server]?.run == identity.run { session.wasOpened = true }
             duties.isPeerListDue = true
             isReportDue = true
-        case .createPool, .join, .server(_, .remove), .released: duties.isPeerListDue = true; isReportDue = true
+        case .createPool, .join, .server(_, .remove), .server(_, .declareDead), .released: duties.isPeerListDue = true; isReportDue = true
         case .addRepository, .repository, .storageReported: duties.isRepositoryListDue = true; isReportDue = true
         default: isReportDue = true
         }

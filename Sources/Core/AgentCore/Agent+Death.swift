@@ -23,3 +23,33 @@ extension Agent {
         }
     }
 }
+
+// A member has reported that this server is out of the pool. The log of this server may never say so, for example after `ovm pool recover`.
+extension Agent {
+    /// From now on the agent reads no messages and starts nothing. So servers that are out cannot elect a master among themselves.
+    mutating func dismiss(by member: ServerID, _ effects: inout [AgentEffect]) {
+        guard dismissedBy == nil else { return }
+        dismissedBy = member
+        session.number = nil
+        isReportDue = true
+    }
+
+    /// Destroys the pool's domains, because their machines were given to other servers. Then retires the data directory.
+    mutating func leavePool(_ effects: inout [AgentEffect]) {
+        guard let domains = reconciler.list.domains, let member = dismissedBy else { return }
+        let known = storedState ?? state
+        // A later placement belongs to another agent of this computer, which has joined with a new data directory.
+        let given = domains.compactMap(\.ownership).filter { owner in
+            owner.pool == identity.pool && owner.epoch <= known.machines[owner.machine]?.epoch ?? .none
+        }.map { EndedPlacement(machine: $0.machine, epoch: $0.epoch) }
+        guard given.isEmpty else { return reconciler.destroy(given, of: identity.pool, at: now.monotonic, settings.operations, &effects) }
+        let name = { (id: ServerID) in known.servers[id]?.name.text ?? "\(id)" }
+        isHalted = true
+        effects.append(
+            .retire(
+                """
+                This server (\(name(identity.server))) was removed from the pool, as server \(name(member)) reports. It no longer runs \
+                virtual machines of the pool. To use the server again, run `ovm pool join` with an empty data directory.
+                """))
+    }
+}

@@ -50,16 +50,10 @@ extension Agent {
         return body(storedState)
     }
 
-    /// Returns the greatest possible age of the state that `lookStale` shows. Nil if it is unknown.
+    /// Returns the greatest possible age of the state that `lookStale` shows.
     ///
-    /// An agent that has started without a leader goes by the clocks of the servers. The newest entry was proposed at the pool time, after
-    /// all writes that had been acknowledged until then.
-    package mutating func stateAge(at time: AgentTime) -> Duration? {
-        if let freshSince { return time.monotonic - freshSince }
-        guard raft.status.leader == nil else { return nil }
-        let newest = lookStale { $0.poolTime }
-        return newest > .zero ? .milliseconds(max(0, time.wall.milliseconds - newest.milliseconds)) : nil
-    }
+    /// Nil if no master has confirmed a state since this agent started. The state can then have any age, and entries that are never committed.
+    package mutating func stateAge(at time: AgentTime) -> Duration? { freshSince.map { time.monotonic - $0 } }
 }
 
 /// A state for clients, in which the silent servers are unreachable.

@@ -1,4 +1,4 @@
-import PoolModel
+package import PoolModel
 import PoolStateMachine
 import RaftCore
 
@@ -14,6 +14,12 @@ extension Agent {
     /// they were removed.
     mutating func refreshPeers(_ effects: inout [AgentEffect]) {
         previewStoredMembers()
+        // A server that `ovm pool recover` has left out never gets the log, so it cannot read there that it was declared dead.
+        let out = state.servers.values.filter { server in
+            server.mustJoinAgain && server.death != nil || server.isRemoved && !raft.committedConfiguration.members.contains(server.id)
+        }.map { PeerDescription($0) }.sorted { $0.server < $1.server }
+        if out != dismissed { effects.append(.dismissedChanged(out)) }
+        dismissed = out
         var listed: [ServerID: PeerDescription] = [:]
         for peer in initialPeers where peer.server.number >= state.nextServer { listed[peer.server] = peer }
         let told = toldPeers.sorted { $0.key < $1.key }.map(\.value.list)
@@ -191,4 +197,9 @@ extension PoolState {
 
 extension PeerDescription {
     init(_ server: Server) { self.init(server: server.id, name: server.name, address: server.peerAddress, key: server.key) }
+}
+
+extension StoredPool {
+    /// The names of the servers that the stored log has as members.
+    package var serverNames: [ServerName] { preview.activeServers.map(\.name) }
 }

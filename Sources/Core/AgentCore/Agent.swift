@@ -13,7 +13,7 @@ package struct Agent: Sendable {
     package internal(set) var raft: RaftNode
 
     var now: AgentTime
-    let decoder: any PoolStateDecoding
+    package let decoder: any PoolStateDecoding
     var requests = RequestTable()
     var session = SessionKeeper()
     var reconciler = DomainReconciler()
@@ -59,6 +59,11 @@ package struct Agent: Sendable {
     var isolation: IsolationNotice
     /// The certificate authority that this run uses.
     var usedAuthority: SHA256Digest?
+    var usedCertificate: WebCertificate?
+    /// The servers that are out of the pool for good.
+    var dismissed: [PeerDescription] = []
+    /// The member that has reported that this server is out of the pool.
+    var dismissedBy: ServerID?
     /// The Server Pool Master, as last announced.
     package internal(set) var mastershipStatus: MastershipStatus
     var nextDuty: MonotonicInstant
@@ -87,7 +92,7 @@ package struct Agent: Sendable {
         state = stored.state
         raft = RaftNode(
             id: identity.server, settings: settings.raft, stored: stored.raft, seed: seed, now: now.monotonic,
-            refusalOfSnapshot: { decoder.refusal(of: $0) }, encode: encode)
+            checksSnapshots: true, encode: encode)
         duties = MasterDuties()
         self.initialPeers = initialPeers.filter { $0.server != identity.server }.sorted { $0.server < $1.server }
         storedPeers = InterimPeers(stored.preview)
@@ -115,7 +120,9 @@ package struct Agent: Sendable {
             return effects
         }
         refreshPeers(&effects)
-        if effects.isEmpty { effects.append(.peersChanged(peers)) }
+        if !effects.contains(where: { if case .peersChanged = $0 { true } else { false } }) { effects.append(.peersChanged(peers)) }
+        // Browsers must also trust a server that finds no master.
+        useCertificate(of: storedState ?? state, &effects)
         reconciler.requestListing(&effects)
         setDeadline()
         return effects
@@ -142,6 +149,9 @@ package struct Agent: Sendable {
     private mutating func dispatch(_ input: AgentInput, _ effects: inout [AgentEffect]) {
         switch input {
         case .timePassed: timePassed(&effects)
+        case .dismissed(let member): dismiss(by: member, &effects)
+        case .received where dismissedBy != nil: break
+        case .snapshotDecoded(let index, let result): snapshotDecoded(index: index, result, &effects)
         case .received(let message, let sender):
             relays.heard(sender, at: now.monotonic)
             receive(message, from: sender, &effects)
@@ -210,6 +220,7 @@ package struct Agent: Sendable {
         reportClock(&effects)
         reportSession(&effects)
         keepFreshness(&effects)
+        useAuthority(&effects)
         isReportDue = true
     }
 
@@ -225,6 +236,10 @@ package struct Agent: Sendable {
     }
 
     private mutating func missingReports(_ effects: inout [AgentEffect]) -> [MissingReport] {
+        guard dismissedBy == nil else {
+            leavePool(&effects)
+            return []
+        }
         destroyGivenAway(&effects)
         var missing = sessionReports(&effects)
         guard !isHalted else { return [] }

@@ -45,6 +45,10 @@ package enum AgentInput: Sendable {
     case entriesRead(from: LogIndex, [RaftEntry])
     /// The state at this index was encoded for a snapshot.
     case snapshotEncoded(index: LogIndex, data: [UInt8])
+    /// The answer to `.decodeSnapshot`.
+    indirect case snapshotDecoded(index: LogIndex, Result<PoolState, PoolStateDecodingError>)
+    /// A member has reported that this server is out of the pool for good.
+    case dismissed(by: ServerID)
     /// A client's command. It gets exactly one `.answerWrite`.
     indirect case submit(
         ClientRequestID, PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex? = nil)
@@ -145,6 +149,8 @@ package enum AgentEffect: Sendable {
     case send(PeerMessage, to: ServerID)
     /// Encode this state, then give `.snapshotEncoded`.
     indirect case encodeSnapshot(PoolState, index: LogIndex)
+    /// Decode these bytes of the master's snapshot, then give `.snapshotDecoded`.
+    case decodeSnapshot([UInt8], index: LogIndex)
     case answerWrite(ClientRequestID, WriteAnswer)
     case answerRead(ClientRequestID, ReadAnswer)
     /// The progress of tasks, sorted by task number. Empty if the master did not answer.
@@ -163,10 +169,14 @@ package enum AgentEffect: Sendable {
     case repositoriesChanged([RepositoryPlace])
     /// The agents to connect to, sorted, without this one. No other server may connect.
     case peersChanged([PeerDescription])
+    /// The servers that are out of the pool for good, sorted. Each of them is told so when it connects.
+    case dismissedChanged([PeerDescription])
     /// Create a new certificate authority for the pool, then give `.authorityMade`.
     case makeAuthority
     /// Issue certificates with this authority from now on. It may be in use already.
     indirect case useAuthority(PoolAuthority)
+    /// Show this certificate of the organisation on the query port from now on. Nil for none.
+    indirect case useCertificate(WebCertificate?)
     /// All entries up to this index are applied. Clients that watch the state can now read it.
     case applied(LogIndex)
     /// The master, the term or this server's role has changed.

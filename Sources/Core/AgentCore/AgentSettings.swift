@@ -34,6 +34,8 @@ package struct AgentIdentity: Hashable, Sendable {
 /// The times and limits of an agent.
 package struct AgentSettings: Hashable, Sendable {
     package var raft = RaftSettings()
+    /// The addresses that this server reports to the pool. Nil keeps those with which it joined.
+    package var addresses: ServerAddresses?
     /// The time between two checks of the duties that have no deadline of their own.
     package var dutyInterval: Duration = .milliseconds(250)
     /// The time between two listings of the domains, if nothing requires an earlier one.

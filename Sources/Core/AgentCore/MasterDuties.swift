@@ -91,12 +91,14 @@ extension Agent {
     /// The reports about servers that have become reachable or unreachable.
     private func reachabilityReports() -> [MissingReport] {
         let changed = state.servers.values.filter { server in
-            guard !server.isRemoved, server.isSessionOpen else { return false }
+            // A blocked server has no session, but it must not be declared dead while it answers.
+            let isBlocked = server.obstacle != nil
+            guard !server.isRemoved, server.isSessionOpen || isBlocked else { return false }
             // This server can always reach itself, whatever a former master has committed.
-            guard server.id != identity.server else { return !server.isReachable && session.number == server.session }
+            guard server.id != identity.server else { return !server.isReachable && (isBlocked || session.number == server.session) }
             let isHeard = duties.silence(of: server.id, at: now.monotonic) < settings.unreachableAfter
             guard isHeard != server.isReachable else { return false }
-            return !isHeard || isBack(server)
+            return !isHeard || isBlocked || isBack(server)
         }
         return changed.sorted { $0.id < $1.id }.map { server in
             MissingReport(
@@ -129,6 +131,11 @@ extension Agent {
     /// Chooses the voters: all servers if there are at most two, otherwise the largest odd number within the limit. Present voters stay,
     /// and servers that have caught up take the free places.
     private func wantedVoters(active: [ServerID], present: RaftConfiguration) -> [ServerID] {
+        let chosen = state.settings.voters
+        // The choice of an administrator counts as a whole. Until each new voter has the log, the present ones stay.
+        guard chosen.isEmpty else {
+            return chosen.allSatisfy { present.voters.contains($0) || isFollowing($0) } ? chosen : present.voters.filter(active.contains)
+        }
         let limit = min(state.settings.voterLimit, active.count)
         let count = limit <= 2 ? limit : (limit % 2 == 1 ? limit : limit - 1)
         var voters = present.voters.filter(active.contains)

@@ -48,8 +48,11 @@ extension PoolCommand {
         case .rule(_, .change(let change)):
             Self.bytes(of: change.addedMachines, change.addedTags) + Self.bytes(of: change.removedMachines, change.removedTags)
         case .changeSettings(let change):
-            Self.bytes(of: change.sharedPaths + change.unsharedPaths + change.releasedPaths + change.unreleasedPaths) + 128
-        case .hello(let hello): hello.facts.listedBytes + hello.agentVersion.utf8.count + 24 * hello.strays.count
+            80 * (change.voters?.count ?? 0)
+                + Self.bytes(of: change.sharedPaths + change.unsharedPaths + change.releasedPaths + change.unreleasedPaths) + 128
+        case .hello(let hello):
+            hello.facts.listedBytes + hello.agentVersion.utf8.count + 24 * hello.strays.count
+                + (hello.addresses.map { $0.peer.utf8.count + $0.query.utf8.count + 8 } ?? 0)
         case .strays(_, _, let strays): 24 * strays.count
         case .serverFacts(_, _, let facts): facts.listedBytes
         case .sessionBlocked(_, _, let obstacle): obstacle.utf8.count
@@ -57,6 +60,7 @@ extension PoolCommand {
             foundation.name.utf8.count + foundation.founder.textBytes + foundation.account.textBytes
         case .join(let request): request.server.textBytes
         case .recoverPool(let lost): 16 * lost.count
+        case .setCertificate(let web): web.map { $0.chain.count + $0.privateKey.count + PoolCommand.bytes(of: $0.names) } ?? 0
         case .replaceAuthority(let authority, _): authority.certificate.count + authority.privateKey.count + 64
         case .createAccount(let definition): definition.textBytes
         case .account(_, let request): request.textBytes + 512

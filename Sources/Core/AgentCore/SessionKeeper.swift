@@ -91,7 +91,7 @@ extension Agent {
             ServerHello(
                 server: identity.server, session: server.session.next, boot: identity.boot, run: identity.run, storage: identity.storage,
                 hardware: identity.hardware, formatVersion: PoolState.newestFormatVersion, agentVersion: identity.version, facts: facts,
-                strays: strays(among: domains)))
+                strays: strays(among: domains), addresses: settings.addresses))
     }
 
     /// The reason why this run may not open a session yet, and what to do. Nil if it may.

@@ -9,6 +9,10 @@ struct SnapshotKeeper: Sendable {
     /// The applied index of the last snapshot.
     var lastIndex = LogIndex.zero
     var isEncoding = false
+    /// The state in the master's snapshot, until that snapshot is on the disk.
+    var decoded: PoolState?
+
+    mutating func takeDecoded(at index: LogIndex) -> PoolState? { decoded?.appliedIndex == index ? decoded.take() : nil }
 
     mutating func restored(at index: LogIndex) {
         appliedBytes = 0
@@ -39,6 +43,17 @@ extension Agent {
     /// All servers apply the same entries. With the same limits, all disks would be busy at once, and writes would wait for them. Different
     /// limits separate the servers again after restarts and joins too. Servers without a vote hold up no write.
     private var snapshotHaste: Int { min(raft.configuration.voters.firstIndex(of: identity.server) ?? 7, 7) }
+
+    mutating func snapshotDecoded(index: LogIndex, _ result: Result<PoolState, PoolStateDecodingError>, _ effects: inout [AgentEffect]) {
+        var refusal: String?
+        switch result {
+        case .success(let state) where state.appliedIndex == index: snapshots.decoded = state
+        case .success(let state): refusal = "The data should end at log entry \(index), but ends at entry \(state.appliedIndex)."
+        case .failure(let error): refusal = error.damage ?? error.message
+        }
+        drive(.snapshotChecked(index: index, refusal: refusal), &effects)
+        if raft.snapshotIndex != index { _ = snapshots.takeDecoded(at: index) }
+    }
 
     mutating func snapshotEncoded(index: LogIndex, data: [UInt8], _ effects: inout [AgentEffect]) {
         snapshots.isEncoding = false

@@ -10,6 +10,8 @@ struct StorageReconciler: Sendable {
         let phase: TaskPhase
         /// Whether the operation waits for a client. It then needs none of the places.
         let isUpload: Bool
+        /// Nil for the work of managers.
+        var tenant: Tenant?
         var permille: Int?
         /// The time of the last progress. An upload reports it about once a second while bytes arrive.
         var progressedAt: MonotonicInstant
@@ -100,10 +102,18 @@ struct StorageReconciler: Sendable {
         }
         // A cancelled job only removes its draft, so it needs no place.
         let isShort = operation.isUpload || job.isCancelled
-        guard isShort || works.values.count(where: { $0.result == nil && !$0.isUpload }) < pass.places else { return }
-        works[attempt] = Work(phase: operation.phase, isUpload: operation.isUpload, progressedAt: pass.now)
+        let tenant = state.tenant(ofJob: job.id)
+        guard isShort || hasPlace(for: tenant, among: pass.places) else { return }
+        works[attempt] = Work(phase: operation.phase, isUpload: operation.isUpload, tenant: tenant, progressedAt: pass.now)
         effects.append(.performStorage(attempt, operation))
         if job.isCancelled { cancel(attempt, &effects) }
+    }
+
+    /// One tenant gets at most half of the places, and one place is left for managers.
+    private func hasPlace(for tenant: Tenant?, among places: Int) -> Bool {
+        let running = works.values.filter { $0.result == nil && !$0.isUpload }
+        guard running.count < places, let tenant else { return running.count < places }
+        return running.count { $0.tenant == tenant } < max(1, places / 2) && running.count { $0.tenant != nil } < max(1, places - 1)
     }
 
     private func report(

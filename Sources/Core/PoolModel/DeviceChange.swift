@@ -85,9 +85,6 @@ package struct DeviceChange: Hashable, Sendable {
         self.hostSettings = hostSettings
     }
 
-    /// Returns the disks that the machine did not have before. A second disk with the same path is one of them.
-    package func disksAdded(to former: [MachineDisk]) -> [MachineDisk] { disks.added(to: former) }
-
     /// Returns the machine's requirements after the change. Memory, virtual CPUs and all other values are those of `requirements`, because
     /// they may have changed since the request.
     package func applied(to requirements: MachineRequirements) -> MachineRequirements {

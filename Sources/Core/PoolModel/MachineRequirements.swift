@@ -3,7 +3,8 @@ package struct InterfaceRequirement: Hashable, Sendable {
     package let bridge: String
     /// The `rate` of the vif. It is 10 Mb/s if the configuration has none.
     package let rate: KilobitsPerSecond
-    /// The MAC address in the configuration, as a number. Nil if the configuration has none.
+    /// The MAC address, as a number. In a request, nil asks the pool for one. The interfaces of a stored machine always have one, also if
+    /// its vm.cfg does not name it.
     package let address: UInt64?
 
     /// The assumed rate of a vif without a `rate`.

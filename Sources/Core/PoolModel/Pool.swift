@@ -18,6 +18,8 @@ package struct PoolSettings: Hashable, Sendable {
     package var overcommitRatio = 4
     /// The maximum number of servers that vote.
     package var voterLimit = 5
+    /// The voters that an administrator has chosen, sorted. Empty if the pool chooses them, within `voterLimit`.
+    package var voters: [ServerID] = []
     /// The time after which a caught-up server replaces a silent voter.
     package var voterReplacement: Duration = .seconds(600)
     /// Declarations of shared storage that older versions have stored. Nothing reads them any more, because storage has an identity. They

@@ -80,6 +80,9 @@ package indirect enum PoolCommand: Hashable, Sendable {
     /// Activates a new authority. The master proposed it after it had applied `asOf`. A newer request stays open.
     case replaceAuthority(PoolAuthority, asOf: LogIndex)
 
+    /// Sets the organisation's certificate for the query port. Nil removes it.
+    case setCertificate(WebCertificate?)
+
     // MARK: Joining
 
     /// Stores a join token.

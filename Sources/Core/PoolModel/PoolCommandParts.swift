@@ -48,6 +48,17 @@ package struct NewServer: Hashable, Sendable {
     }
 }
 
+/// The addresses at which a server listens, as `HOST:PORT`.
+package struct ServerAddresses: Hashable, Sendable {
+    package let peer: String
+    package let query: String
+
+    package init(peer: String, query: String) {
+        self.peer = peer
+        self.query = query
+    }
+}
+
 /// The request to open a session.
 package struct ServerHello: Hashable, Sendable {
     package let server: ServerID
@@ -67,10 +78,13 @@ package struct ServerHello: Hashable, Sendable {
     package let facts: ServerFacts
     /// The server's unmanaged domains of the pool's machines, sorted by machine.
     package let strays: [StrayDomain]
+    /// The present addresses of the server. Nil keeps those that the pool has.
+    package let addresses: ServerAddresses?
 
     package init(
         server: ServerID, session: SessionNumber, boot: UniqueIdentifier, run: UniqueIdentifier, storage: UniqueIdentifier,
-        hardware: UniqueIdentifier? = nil, formatVersion: Int, agentVersion: String, facts: ServerFacts, strays: [StrayDomain] = []
+        hardware: UniqueIdentifier? = nil, formatVersion: Int, agentVersion: String, facts: ServerFacts, strays: [StrayDomain] = [],
+        addresses: ServerAddresses? = nil
     ) {
         self.server = server
         self.session = session
@@ -82,6 +96,7 @@ package struct ServerHello: Hashable, Sendable {
         self.agentVersion = agentVersion
         self.facts = facts
         self.strays = strays
+        self.addresses = addresses
     }
 }
 
@@ -260,10 +275,13 @@ package struct PoolSettingsChange: Hashable, Sendable {
     package let unreleasedPaths: [String]
     /// Whether to set the pool's time back to the real time, after a wrong clock had put it ahead.
     package let correctsTime: Bool
+    /// The servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them.
+    package let voters: [MemberReference]?
 
     package init(
         overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil, sharedPaths: [String] = [],
-        unsharedPaths: [String] = [], releasedPaths: [String] = [], unreleasedPaths: [String] = [], correctsTime: Bool = false
+        unsharedPaths: [String] = [], releasedPaths: [String] = [], unreleasedPaths: [String] = [], correctsTime: Bool = false,
+        voters: [MemberReference]? = nil
     ) {
         self.overcommitRatio = overcommitRatio
         self.voterLimit = voterLimit
@@ -273,5 +291,6 @@ package struct PoolSettingsChange: Hashable, Sendable {
         self.releasedPaths = releasedPaths
         self.unreleasedPaths = unreleasedPaths
         self.correctsTime = correctsTime
+        self.voters = voters
     }
 }

@@ -31,6 +31,8 @@ package enum PoolLimits {
     /// The tokens of one account, with those of its sessions.
     package static let tokensPerAccount = 64
     package static let tokenLabelBytes = 64
+    /// The time after a login in which its session may create credentials that last longer than the session.
+    package static let freshLogin: Duration = .seconds(600)
     package static let externalIdentityBytes = 1...255
     package static let repositories = 256
     package static let volumes = 100_000
@@ -59,6 +61,8 @@ package enum PoolLimits {
     /// The maximum distance between the number of a member's write and the lowest number that the member still waits for.
     package static let requestStep: UInt64 = 1 << 32
     package static let idempotencyKeys = 100_000
+    /// The keys that each principal may store although others have filled the table.
+    package static let idempotencyKeysOfPrincipal = 100
     package static let idempotencyLifetimeMilliseconds: Int64 = 24 * 60 * 60 * 1_000
     /// The minimum time for which a key is kept, however many newer keys there are.
     package static let leastIdempotencyMilliseconds: Int64 = 60 * 1_000

@@ -73,7 +73,8 @@ package enum AccountRequest: Hashable, Sendable {
     case replaceToken(SHA256Digest)
     case addToken(NewAccountToken)
     case removeToken(LogIndex)
-    /// Nil removes the password. A new password ends all sessions, but not the one that is used for the request.
+    /// Nil removes the password. A new password ends all sessions, but not the one that is used for the request. If
+    /// somebody else replaces the password, all tokens end too.
     case setPassword(PasswordRecord?)
     case setLocked(Bool)
     case setRole(OperatorRole, seesWholePool: Bool)

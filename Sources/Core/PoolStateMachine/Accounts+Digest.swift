@@ -71,6 +71,10 @@ extension AccountGroup {
         digest.add(quota.virtualCPUs ?? -1)
         // Added only if there is one, so agents that do not know this quota compute the same digest.
         if let disk = quota.disk { digest.add(disk.count) }
+        for space in bin {
+            digest.add(UInt64(bitPattern: space.until.milliseconds))
+            digest.add(space.size.count)
+        }
         digest.add(changedAt.number)
     }
 }

@@ -6,6 +6,7 @@ struct IdempotencyTable: Hashable, Sendable {
     private var kept: [IdempotencySlot: KeptIdempotencyKey] = [:]
     /// In the order in which they expire. This is also the order of their arrival, because pool time goes back only with `limitExpiry`.
     private var order: Deque<IdempotencySlot> = []
+    private var countOfPrincipal: [String: Int] = [:]
     /// The sum of the keys' digests, updated with each change. Otherwise each comparison of states would read many thousand keys.
     private(set) var digest: UInt64 = 0
 
@@ -20,7 +21,12 @@ struct IdempotencyTable: Hashable, Sendable {
     subscript(slot: IdempotencySlot) -> KeptIdempotencyKey? { kept[slot] }
 
     mutating func keep(_ key: KeptIdempotencyKey) {
-        if let former = kept.updateValue(key, forKey: key.slot) { digest &-= former.digest } else { order.append(key.slot) }
+        if let former = kept.updateValue(key, forKey: key.slot) {
+            digest &-= former.digest
+        } else {
+            order.append(key.slot)
+            countOfPrincipal[key.principal, default: 0] += 1
+        }
         digest &+= key.digest
     }
 
@@ -46,11 +52,14 @@ struct IdempotencyTable: Hashable, Sendable {
     ///
     /// - Parameter isStandingStill: whether pool time tells nothing about the age of a key.
     /// - Returns: false if there is no room.
-    mutating func makeRoom(at time: PoolTime, isStandingStill: Bool) -> Bool {
+    mutating func makeRoom(for principal: String, at time: PoolTime, isStandingStill: Bool) -> Bool {
         guard count >= PoolLimits.idempotencyKeys else { return true }
         let rest = PoolLimits.idempotencyLifetimeMilliseconds - PoolLimits.leastIdempotencyMilliseconds
         guard let oldest = order.first, let key = kept[oldest] else { return false }
-        guard isStandingStill || key.expiresAt.milliseconds - time.milliseconds <= rest else { return false }
+        guard isStandingStill || key.expiresAt.milliseconds - time.milliseconds <= rest else {
+            // The scripts of one account must not lock the others out.
+            return countOfPrincipal[principal, default: 0] < PoolLimits.idempotencyKeysOfPrincipal
+        }
         forgetOldest()
         return true
     }
@@ -58,5 +67,6 @@ struct IdempotencyTable: Hashable, Sendable {
     private mutating func forgetOldest() {
         guard let oldest = order.popFirst(), let key = kept.removeValue(forKey: oldest) else { return }
         digest &-= key.digest
+        countOfPrincipal[key.principal] = countOfPrincipal[key.principal].flatMap { $0 > 1 ? $0 - 1 : nil }
     }
 }

@@ -98,15 +98,17 @@ extension PoolState {
     mutating func setPassword(_ password: PasswordRecord?, of account: Account, _ entry: PoolEntry) throws(Refused) {
         guard password != account.password else { return }
         var used: LogIndex?
-        if case .operator(_, account.id, let token) = entry.principal { used = token }
+        var isReset = account.password != nil && password != nil
+        if case .operator(_, account.id, let token) = entry.principal { (used, isReset) = (token, false) }
         var changed = account
         changed.password = password
-        // A stolen password may have opened the other sessions.
-        changed.tokens.removeAll { $0.isSession && $0.number != used }
+        // A stolen password may have opened the other sessions, and these may have made tokens.
+        changed.tokens.removeAll { isReset || $0.isSession && $0.number != used }
         let words = password == nil ? "no longer has a password" : "has a new password"
         let exception = changed.tokens.contains { $0.isSession } ? ", except the session that was used for this change" : ""
         try change(
-            changed, .accountPasswordChanged, "Account \(account.name) \(words). The account's login sessions have ended\(exception).",
+            changed, .accountPasswordChanged,
+            "Account \(account.name) \(words). The account's \(isReset ? "tokens and " : "")login sessions have ended\(exception).",
             entry)
     }
 

@@ -162,6 +162,7 @@ extension PoolState {
             Self.words(for: names(of: left.filter(account.groups.contains)), "is no longer in"),
         ]
         try change(changed, .accountChanged, "Account \(account.name)\(news.filter { !$0.isEmpty }.joined(separator: " and")).", entry)
+        disown(objectsIn: left.filter(account.groups.contains), by: account.id)
     }
 
     private mutating func setExpiry(_ lifetime: Int64?, of account: Account, _ entry: PoolEntry) throws(Refused) {

@@ -86,6 +86,7 @@ extension PoolState {
         case .storageReported(let job, let server, let session, let attempt, let result):
             try reportStorage(job, server, session, attempt, result, entry)
         case .rotateAuthority: rotateAuthority(entry)
+        case .setCertificate(let certificate): try setCertificate(certificate, entry)
         case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index, entry)
         case .createToken(let token): try createToken(token, entry)
         case .revokeToken(let token): try revokeToken(token, entry)
@@ -175,7 +176,7 @@ extension PoolState {
         }
         // After a clock was ahead, pool time stands still, and all later keys seem new.
         let isStandingStill = poolTime.milliseconds - PoolLimits.leastIdempotencyMilliseconds > entry.proposedAt.milliseconds
-        guard self.idempotency.makeRoom(at: poolTime, isStandingStill: isStandingStill) else {
+        guard self.idempotency.makeRoom(for: slot.principal, at: poolTime, isStandingStill: isStandingStill) else {
             return .refused(
                 PoolRefusal(
                     .tooManyRequests,

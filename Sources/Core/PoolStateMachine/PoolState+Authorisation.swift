@@ -32,6 +32,9 @@ extension PoolState {
         let role = role(of: entry.principal)
         guard isAllowed(entry, role) else { throw Self.notAllowed(entry, without: missingRole(for: entry, role)) }
         if let role, role < .manager { try checkOwnership(entry) }
+        try TenantShares(for: entry, in: self)?.check()
+        guard case .operator(_, let id, let token) = entry.principal, let account = accounts[id] else { return }
+        try CredentialRule.check(entry.command, by: account, showing: token.flatMap { account.token($0, at: poolTime) }, at: poolTime)
     }
 
     /// The role that the command needs. Nil if the command is refused for another reason than an account's role.
@@ -103,7 +106,8 @@ extension PoolState {
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own
         case .volume, .createVolume, .template, .createTemplate: .own
         case .server, .addRepository, .repository: .manage
-        case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .createToken, .revokeToken: .administer
+        case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
+            .administer
         case .createPool, .recoverPool, .raiseFormat, .replaceAuthority, .hello, .released, .sessionBlocked, .serverFacts, .strays,
             .reachability, .join, .observed, .imageRemoved, .migrationReported, .leftoverGone, .storageReported:
             nil

@@ -8,6 +8,8 @@ package struct AuthorityRecord: Hashable, Sendable {
     ///
     /// An operator asks for one, and so does the removal of a server, since that server still has the key.
     package var wantedSince: LogIndex?
+    /// The organisation's own certificate for the query port. Nil if there is none.
+    package var web: WebCertificate?
 
     package init() {}
 }
@@ -16,6 +18,17 @@ extension PoolState {
     mutating func rotateAuthority(_ entry: PoolEntry) -> CommandResult {
         authority.wantedSince = appliedIndex
         note(entry, .pool, pool?.name ?? "", .authorityWanted, "The pool has begun to replace its certificate authority.")
+        return .none
+    }
+
+    mutating func setCertificate(_ certificate: WebCertificate?, _ entry: PoolEntry) throws(Refused) -> CommandResult {
+        guard certificate != authority.web else { return .none }
+        if let certificate, ![certificate.chain, certificate.privateKey].allSatisfy({ WebCertificate.bytes.contains($0.count) }) {
+            throw Refused(.invalidValue, "The certificate chain or its key is empty or too large. Send at most 32 KiB for each.")
+        }
+        authority.web = certificate
+        let news = certificate.map { "now shows the \($0)" } ?? "no longer shows a certificate of the organisation"
+        note(entry, .pool, pool?.name ?? "", .settingChanged, PoolLimits.bounded("The query port \(news)."))
         return .none
     }
 

@@ -12,10 +12,8 @@ extension PoolState {
         return digest.result
     }
 
-    /// Checks a new configuration of a machine, and returns its requirements.
-    func requirements(
-        by change: ConfigurationChange, of machine: VirtualMachine, _ entry: PoolEntry
-    ) throws(Refused) -> MachineRequirements {
+    /// Refuses a new configuration that was made from an older one.
+    func checkBasis(of change: ConfigurationChange, _ machine: VirtualMachine) throws(Refused) {
         guard change.basis == Self.digest(ofConfigurationOf: machine) else {
             throw Refused(
                 .changedMeanwhile,
@@ -24,13 +22,16 @@ extension PoolState {
                 repeat your change.
                 """)
         }
-        guard change.configuration.utf8.count <= PoolLimits.configurationBytes else {
-            throw Refused(.invalidValue, "The configuration is longer than \(PoolLimits.configurationBytes) bytes. Make it shorter.")
-        }
-        try requireHostAccess(to: change.hostSettings, change.requirements.disks.added(to: machine.requirements.disks), entry)
+    }
+
+    /// Refuses a new configuration that the domain or the saved memory of a machine does not fit.
+    ///
+    /// - Parameter interfaces: those of the new configuration, with their addresses.
+    func checkDomain(of machine: VirtualMachine, for change: ConfigurationChange, _ interfaces: [InterfaceRequirement]) throws(Refused) {
         try machine.requireDevicesAtRest("change the machine's configuration")
-        guard machine.placement != nil || machine.image != nil else { return change.requirements }
+        guard machine.placement != nil || machine.image != nil else { return }
         var kept = change.requirements
+        kept.interfaces = interfaces
         kept.endActions = machine.requirements.endActions
         guard change.keepsDomain, kept == machine.requirements else {
             let cure = machine.status == .suspended ? "Resume it (`ovm vm resume \(machine.name)`), then stop it" : "Stop it first"
@@ -41,6 +42,6 @@ extension PoolState {
                 machine is powered off. \(cure): `ovm vm stop \(machine.name)`.
                 """)
         }
-        return change.requirements
+
     }
 }

@@ -21,6 +21,14 @@ extension PoolState {
                 """)
         }
         guard server.death == nil else { return .none }
+        guard server.obstacle == nil || !server.isReachable else {
+            throw Refused(
+                .serverAlive,
+                """
+                Server \(server.name) cannot be declared dead, because its agent still answers. Its virtual machines may still run. Switch \
+                the server off, then try again in 10 seconds. To see why the pool cannot use it, run `ovm server show \(server.name)`.
+                """)
+        }
         guard !directory[id].isHeard else {
             throw Refused(
                 .serverAlive,

@@ -29,6 +29,7 @@ extension PoolState {
         }
         digest.add(nextServer)
         digest.add(nextMachine)
+        if lastAddress > 0 { digest.add(lastAddress) }
         digest.add(membersChangedAt.number)
         digest.add(servers.count)
         for id in servers.keys.sorted() { servers[id]?.add(to: &digest) }
@@ -57,6 +58,7 @@ extension PoolState {
         guard settings.changedAt > .zero else { return }
         digest.add("settings")
         digest.add(settings.changedAt.number)
+        settings.voters.forEach { digest.add($0.number) }
         digest.add(UInt64(bitPattern: settings.voterReplacement.components.seconds))
         for (name, paths) in [("shared paths", settings.sharedPaths), ("released paths", settings.releasedPaths)] where !paths.isEmpty {
             digest.add(name)
@@ -72,6 +74,9 @@ extension PoolState {
         digest.add(authority.current?.certificate ?? [])
         digest.add(authority.current?.privateKey ?? [])
         digest.add(authority.wantedSince?.number ?? 0)
+        guard let web = authority.web else { return }
+        digest.add(web.chain)
+        digest.add(web.privateKey)
     }
 
     /// A pool without rules adds nothing, so agents that do not know rules compute the same digest.

@@ -91,7 +91,11 @@ extension PoolState {
         guard active.count < PoolLimits.servers else {
             throw Refused(.tooManyServers, "The pool has reached its limit of \(PoolLimits.servers) servers. Remove one first.")
         }
-        for address in [joiner.peerAddress, joiner.queryAddress] {
+        try check(ServerAddresses(peer: joiner.peerAddress, query: joiner.queryAddress))
+    }
+
+    func check(_ addresses: ServerAddresses) throws(Refused) {
+        for address in [addresses.peer, addresses.query] {
             guard (3...PoolLimits.addressBytes).contains(address.utf8.count), address.utf8.allSatisfy({ $0 > 32 && $0 < 127 }) else {
                 throw Refused(
                     .invalidValue, "The address \(address.prefix(64)) is invalid. Enter HOST:PORT in plain ASCII, without spaces.")

@@ -44,6 +44,7 @@ extension PoolState {
     mutating func suspend(_ id: VirtualMachineID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let machine = try machine(id, for: .suspend)
         guard let image = suspensionTarget(of: machine) else { return .none }
+        try checkQuota(of: machine.group, for: machine.reserved.memory)
         return begin(try machine.suspend(to: image, task: newTask, directory), entry)
     }
 

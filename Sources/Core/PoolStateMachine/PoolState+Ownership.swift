@@ -38,7 +38,7 @@ extension PoolState {
         if changed.group != machine.group, machine.usesQuota { try checkQuota(of: changed, needing: machine.reserved) }
         let disks = ownDisks(of: machine)
         if changed.group != machine.group {
-            try checkQuota(of: changed.group, for: disks.reduce(Mebibytes.zero) { $0 + $1.sizeInQuota })
+            try checkQuota(of: changed.group, for: disks.reduce(machine.savedMemory) { $0 + $1.sizeInQuota })
         }
         store(changed)
         for var disk in disks {
@@ -49,6 +49,23 @@ extension PoolState {
             entry, .machine, machine.name.text, .machineAssigned,
             "Virtual machine \(machine.name) now belongs \(news.joined(separator: " and ")).")
         return .none
+    }
+
+    /// Leaves the objects that an account has in these groups to the groups. As their owner, the account could still use them.
+    mutating func disown(objectsIn left: [GroupID], by account: AccountID) {
+        func isLeft(_ owner: AccountID?, _ group: GroupID?) -> Bool { owner == account && group.map(left.contains) == true }
+        for var machine in left.flatMap({ machines.of($0) }).compactMap({ machines[$0] }) where machine.owner == account {
+            machine.owner = nil
+            store(machine)
+        }
+        for var volume in left.isEmpty ? [] : volumes.values.filter({ isLeft($0.owner, $0.group) }) {
+            volume.owner = nil
+            store(volume)
+        }
+        for var template in templates.values.filter({ isLeft($0.owner, $0.group) }) {
+            template.owner = nil
+            store(template)
+        }
     }
 
     // MARK: Quotas
@@ -98,4 +115,7 @@ extension PoolState {
 extension VirtualMachine {
     /// Whether the machine counts in the quota of its group: it has a server, or the pool will start it by itself.
     fileprivate var usesQuota: Bool { placement != nil || waitsForStart }
+
+    /// The size of its saved memory, from the request to suspend it on.
+    var savedMemory: Mebibytes { image == nil ? .zero : requirements.memory }
 }

@@ -11,6 +11,10 @@ extension PoolState {
         case .machine(let machine, let request):
             guard let found = self.machine(machine), reach.sight.sees(found) else { throw Self.notFound(machine) }
             guard reach.own.sees(found) else { throw Self.notOwner(of: "virtual machine", entry) }
+            // A manager can give a machine to an account outside its group. That account must not take the machine away from the group.
+            if case .assign = request, let group = found.group, !account.groups.contains(group) {
+                throw Self.notAllowed(entry, without: .manager)
+            }
             try check(request, reach, account, entry)
         case .createMachine(let definition): try check(definition.group, of: account)
         case .createVolume(let definition): try check(definition.group, of: account)

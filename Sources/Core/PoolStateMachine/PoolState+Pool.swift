@@ -1,3 +1,4 @@
+import MachineLifecycle
 import PoolModel
 
 extension PoolState {
@@ -54,13 +55,16 @@ extension PoolState {
             servers[server.id]?.obstacle = nil
         }
         for server in left { lose(server, entry) }
+        if !settings.voters.isEmpty { (settings.voters, settings.changedAt) = ([], appliedIndex) }
         return .none
     }
 
     mutating func changeSettings(_ change: PoolSettingsChange, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         try check(change)
+        let voters = try change.voters.map { (references) throws(Refused) in try self.voters(references) }
         if change.correctsTime { correctTime(entry) }
         let former = settings
+        settings.voters = voters ?? former.voters
         settings.overcommitRatio = change.overcommitRatio ?? former.overcommitRatio
         settings.voterLimit = change.voterLimit ?? former.voterLimit
         settings.voterReplacement = change.voterReplacement ?? former.voterReplacement
@@ -70,6 +74,23 @@ extension PoolState {
         settings.changedAt = appliedIndex
         noteSettings(changedFrom: former, entry)
         return .none
+    }
+
+    private func voters(_ references: [MemberReference]) throws(Refused) -> [ServerID] {
+        var chosen: Set<ServerID> = []
+        for reference in references.prefix(PoolLimits.servers) {
+            let server = try activeServer(try number(of: reference))
+            guard directory[server.id].isHeard else {
+                throw Refused(
+                    .invalidValue,
+                    "Server \(server.name) is not connected, so it cannot vote. Choose among the active servers of `ovm server ls`.")
+            }
+            chosen.insert(server.id)
+        }
+        guard references.isEmpty || chosen.count == references.count && PoolLimits.voterLimits.contains(chosen.count) else {
+            throw Refused(.invalidValue, "The voters must be 1, 3, 5 or 7 different servers. Choose them from `ovm server ls`.")
+        }
+        return chosen.sorted()
     }
 
     private static func paths(_ former: [String], adding added: [String], removing removed: [String]) -> [String] {
@@ -174,6 +195,10 @@ extension PoolState {
 
     private mutating func noteSettings(changedFrom former: PoolSettings, _ entry: PoolEntry) {
         var texts: [String] = []
+        if settings.voters != former.voters {
+            let names = Self.enumeration(settings.voters.map { directory[$0].name })
+            texts.append(settings.voters.isEmpty ? "The pool now chooses its voters itself." : "The chosen voters are now \(names).")
+        }
         if settings.overcommitRatio != former.overcommitRatio {
             texts.append("The CPU overcommit ratio was changed from \(former.overcommitRatio) to \(settings.overcommitRatio).")
         }

@@ -58,6 +58,7 @@ extension PoolState {
         }
         try checkFacts(hello.facts, agentVersion: hello.agentVersion)
         try checkStrays(hello.strays)
+        if let addresses = hello.addresses { try check(addresses) }
         let former = overcommittedMemory(on: server.id)
         let formerFacts = server.facts
         let wasBooted = server.boot != nil && server.boot != hello.boot
@@ -74,6 +75,10 @@ extension PoolState {
         server.facts = hello.facts
         server.formatVersion = hello.formatVersion
         server.agentVersion = hello.agentVersion
+        if let new = hello.addresses, new != ServerAddresses(peer: server.peerAddress, query: server.queryAddress) {
+            (server.peerAddress, server.queryAddress, membersChangedAt) = (new.peer, new.query, appliedIndex)
+            note(entry, .server, server.name.text, .serverFacts, "Server \(server.name) has moved to \(new.peer) and \(new.query).")
+        }
         server.isReachable = true
         server.changedAt = appliedIndex
         servers[server.id] = server
@@ -129,6 +134,7 @@ extension PoolState {
         if server.isSessionOpen { endMigrations(with: server, event: "restarted its agent during the migration", wasBooted: false, entry) }
         servers[id]?.isSessionOpen = false
         servers[id]?.obstacle = obstacle
+        servers[id]?.isReachable = true
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .sessionBlocked,
@@ -193,7 +199,9 @@ extension PoolState {
     mutating func changeReachability(
         _ id: ServerID, _ session: SessionNumber, _ isReachable: Bool, _ entry: PoolEntry
     ) throws(Refused) -> CommandResult {
-        let server = try self.server(id, in: session)
+        // A blocked server has no open session, but it must not be declared dead while it answers.
+        let blocked = servers[id].flatMap { $0.obstacle != nil && $0.session == session ? $0 : nil }
+        let server = if let blocked { blocked } else { try self.server(id, in: session) }
         guard server.isReachable != isReachable else { return .none }
         guard isReachable else {
             lose(server, entry)
@@ -202,6 +210,7 @@ extension PoolState {
         servers[id]?.isReachable = true
         servers[id]?.changedAt = appliedIndex
         note(entry, .server, server.name.text, .serverReachable, "Server \(server.name) is reachable again.")
+        guard server.isSessionOpen else { return .none }
         beginWaitingTasks(on: server, entry)
         explainJobs(of: id)
         assignWaitingJobs()
@@ -299,6 +308,10 @@ extension PoolState {
             store(machine)
         }
         note(entry, .server, server.name.text, .serverRemoved, "Server \(server.name) was removed from the pool.")
+        if settings.voters.contains(id) {
+            (settings.voters, settings.changedAt) = ([], appliedIndex)
+            note(entry, .pool, pool?.name ?? "", .settingChanged, "A chosen voter was removed, so the pool chooses its voters again.")
+        }
         moveJobs(from: id, entry)
         return .none
     }

@@ -125,6 +125,10 @@ extension PoolState {
 
     private mutating func deleted(_ id: VolumeID, _ entry: PoolEntry) {
         guard let volume = volumes[id] else { return }
+        if let group = volume.group, groups[group]?.quota.disk != nil {
+            groups[group]?.addToBin(volume.size, at: poolTime)
+            groups[group]?.changedAt = appliedIndex
+        }
         remove(volume)
         note(entry, volume, .volumeDeleted, "\(volume.subject) was deleted.\(volume.reassurance)")
     }

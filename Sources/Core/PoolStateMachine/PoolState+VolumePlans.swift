@@ -130,13 +130,17 @@ extension PoolState {
     /// Refuses volumes for which a group's quota has no room.
     func checkQuota(of group: GroupID?, for added: Mebibytes) throws(Refused) {
         guard added > .zero, let group = group.flatMap({ groups[$0] }), let limit = group.quota.disk else { return }
-        let used = volumes.size(of: group.id)
+        let saved = machines.of(group.id).compactMap { machines[$0] }.reduce(Mebibytes.zero) { $0 + $1.savedMemory }
+        let binned = group.excessOfBin(at: poolTime)
+        let used = volumes.size(of: group.id) + saved + binned
+        let parts = [(saved, "of saved memory"), (binned, "of deleted disks, which count for a day")].filter { $0.0 > .zero }
+        let detail = parts.isEmpty ? "" : " (with \(parts.map { "\($0) \($1)" }.joined(separator: " and ")))"
         guard used + added > limit else { return }
         throw Refused(
             .quotaExceeded,
             """
-            Group "\(group.name)" has a disk quota of \(limit), and already uses \(used). This request needs \(added) more. Delete disks \
-            or ISO files of the group, or ask an administrator for a larger quota: \
+            Group "\(group.name)" has a disk quota of \(limit), and already uses \(used)\(detail). This request needs \(added) more. \
+            Delete disks or ISO files of the group, or ask an administrator for a larger quota: \
             `ovm group set \(group.name) --disk \((used + added).count)M`.
             """)
     }

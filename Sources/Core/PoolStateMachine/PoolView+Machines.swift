@@ -93,11 +93,6 @@ extension PoolView {
         package let name: VirtualMachineName?
     }
 
-    /// Another machine with this MAC address. Nil if there is none.
-    package func sharer(ofAddress address: UInt64, with machine: VirtualMachine) -> DeviceSharer? {
-        sharer(among: state.machines.withAddress(address), with: machine) { _ in true }
-    }
-
     /// Another machine whose access to a disk excludes that of `machine`. Nil if there is none.
     package func sharer(of disk: MachineDisk, with machine: VirtualMachine) -> DeviceSharer? {
         sharer(among: state.machines.conflicting(with: disk), with: machine) { mayBeSame(disk, of: machine, and: $0) }
@@ -128,23 +123,5 @@ extension PoolView {
         }
         let places = (other.placement?.server ?? other.lastServer).map { [$0] } ?? other.preferredServers
         return machine.preferredServers.isEmpty || places.isEmpty || !Set(places).isDisjoint(with: machine.preferredServers)
-    }
-}
-
-// For answers that are made so often that a view, which copies the state, would take too long.
-extension PoolState {
-    /// A tag as a reader sees it, with the version of its machine.
-    package func tag(_ key: TagKey, of name: VirtualMachineName, seenBy sight: Sight) -> (value: String, version: LogIndex)? {
-        guard let stored = stored(name, seenBy: sight), let value = stored.machine.tags[key] else { return nil }
-        return (value, stored.machine.changedAt)
-    }
-
-    /// The version of a machine. Nil if the reader does not see the machine.
-    package func version(of name: VirtualMachineName, seenBy sight: Sight) -> LogIndex? {
-        stored(name, seenBy: sight)?.machine.changedAt
-    }
-
-    private func stored(_ name: VirtualMachineName, seenBy sight: Sight) -> StoredMachine? {
-        machines.named(name).flatMap { machines.stored($0) }.flatMap { sight.sees($0) ? $0 : nil }
     }
 }

@@ -36,6 +36,10 @@ package struct PoolView: Sendable {
 
     /// The certificate of the pool's authority as PEM text. Nil for the founding authority, which only the servers' files have.
     package var authorityCertificate: [UInt8]? { state.authority.current?.certificate }
+    /// The organisation's certificate for the query port, without its private key.
+    package var webCertificate: WebCertificate? {
+        state.authority.web.map { WebCertificate(chain: $0.chain, privateKey: [], names: $0.names, expiresAt: $0.expiresAt) }
+    }
     package var isAuthorityBeingReplaced: Bool { state.authority.wantedSince != nil }
 
     // MARK: Servers

@@ -44,6 +44,11 @@ package struct VolumeTable: Sendable {
     package func size(of group: GroupID) -> Mebibytes { byGroup[group]?.size ?? .zero }
     func count(of group: GroupID) -> Int { byGroup[group]?.count ?? 0 }
 
+    func count(of tenant: Tenant?) -> Int {
+        if case .group(let group) = tenant { return count(of: group) }
+        return volumes.values.count { Tenant(owner: $0.owner, group: $0.group) == tenant }
+    }
+
     // MARK: Changing
 
     /// - Parameter path: the path under which servers open the volume. It never changes.

@@ -36,6 +36,8 @@ package enum RaftInput: Sendable {
     case peerUnreachable(ServerID)
     /// A write has taken longer than the owner allows: the disk hangs (hazard L4).
     case storageStalled
+    /// The answer to `.checkSnapshot`: the reason why the snapshot is unusable, or nil.
+    case snapshotChecked(index: LogIndex, refusal: String?)
 }
 
 extension RaftInput {
@@ -59,6 +61,8 @@ package enum RaftEffect: Hashable, Sendable {
     case apply([RaftEntry])
     /// A snapshot from the leader is durable. Replace the state with it, then give `.applied(snapshot.index)`.
     case restore(RaftSnapshot)
+    /// Check a leader's snapshot before it replaces anything, then give `.snapshotChecked`. The node goes on working meanwhile.
+    case checkSnapshot(RaftSnapshot)
     case proposalAppended(token: RaftToken, index: LogIndex, term: Term)
     case proposalRefused(token: RaftToken, RaftRefusal)
     /// The read may be answered after all entries up to `index` are applied.
@@ -118,6 +122,9 @@ package struct RaftStatus: Hashable, Sendable {
 
 /// The times and limits of a Raft node.
 package struct RaftSettings: Hashable, Sendable {
+    /// The most entries that the owner applies in one piece, and the pause before the next piece. Messages are read during the pause.
+    package var applyEntries = 128
+    package var applyPause: Duration = .microseconds(500)
     /// The time between two heartbeats of a leader.
     package var heartbeatInterval: Duration = .milliseconds(50)
     /// The shortest election timeout. Each timeout is drawn evenly between this one and `electionTimeoutMost`.

@@ -150,6 +150,10 @@ struct SnapshotAssembly: Sendable {
     let configuration: RaftConfiguration
     let totalSize: Int
     var data: [UInt8] = []
+    /// The leader that has sent the last part, while the owner checks the snapshot.
+    var checkedFor: (leader: ServerID, term: Term)?
+
+    var snapshot: RaftSnapshot { RaftSnapshot(index: index, term: term, configuration: configuration, data: data) }
 
     init(_ part: SnapshotPart) {
         index = part.index
@@ -170,9 +174,27 @@ extension RaftNode {
         var assembly = arrivingSnapshot.flatMap { $0.isContinued(by: part) ? $0 : nil } ?? SnapshotAssembly(part)
         arrivingSnapshot = nil
         if part.offset == assembly.data.count { assembly.data.append(contentsOf: part.data) }
-        if assembly.data.count == assembly.totalSize { return install(assembly, from: sender) }
+        if assembly.data.count == assembly.totalSize { return check(assembly, from: sender) }
         emit(.snapshotAnswer(index: part.index, received: assembly.data.count), to: sender)
         arrivingSnapshot = assembly
+    }
+
+    /// Lets the owner check a complete snapshot before it replaces the log. Afterwards this server has nothing else to start from.
+    private mutating func check(_ assembly: SnapshotAssembly, from sender: ServerID) {
+        guard checksSnapshots else { return install(assembly, from: sender) }
+        // The leader repeats the last part until it gets an answer.
+        if assembly.checkedFor == nil { effects.append(.checkSnapshot(assembly.snapshot)) }
+        arrivingSnapshot = assembly
+        arrivingSnapshot?.checkedFor = (sender, term)
+    }
+
+    mutating func snapshotChecked(_ index: LogIndex, refusal: String?) {
+        guard let assembly = arrivingSnapshot, assembly.index == index, let sender = assembly.checkedFor else { return }
+        arrivingSnapshot = nil
+        if let refusal { return effects.append(.peerNotice(sender.leader, "sent unusable pool data. \(refusal)")) }
+        // The leader or the log may have changed during the check.
+        guard sender.term == term, leader == sender.leader, index > commitIndex, log.term(at: index) != assembly.term else { return }
+        install(assembly, from: sender.leader)
     }
 
     /// Skips a snapshot whose entries this log already has. They are committed, because a snapshot contains only committed entries.
@@ -187,12 +209,7 @@ extension RaftNode {
 
     /// Replaces the log with the snapshot, in one write. The owner's state is restored after that write is durable (hazard B12).
     private mutating func install(_ assembly: SnapshotAssembly, from sender: ServerID) {
-        let arrived = RaftSnapshot(
-            index: assembly.index, term: assembly.term, configuration: assembly.configuration, data: assembly.data)
-        // The snapshot is checked before it replaces the log. Afterwards this server has nothing else to start from.
-        if let refusal = refusalOfSnapshot(arrived) {
-            return effects.append(.peerNotice(sender, "sent unusable pool data. \(refusal)"))
-        }
+        let arrived = assembly.snapshot
         storage.stage(arrived, replacesLog: true, committed: commitIndex)
         log.reset(to: arrived.index, term: arrived.term)
         trailingBytes = 0

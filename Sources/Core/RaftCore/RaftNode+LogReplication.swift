@@ -302,10 +302,14 @@ extension RaftNode {
 
     /// Gives each committed entry to the owner once. Entries wait while a snapshot is being written (hazard B12).
     mutating func handOut() {
+        if let nextHandOut, now < nextHandOut { return }
+        nextHandOut = nil
         guard restoring == nil, handedOutIndex < commitIndex else { return }
         guard !log.isOnlyOnDisk(handedOutIndex.next) else { return readEntries(from: handedOutIndex.next) }
-        let entries = log.entries(from: handedOutIndex.next, through: commitIndex)
-        handedOutIndex = commitIndex
+        let last = min(commitIndex, handedOutIndex.advanced(by: settings.applyEntries))
+        let entries = log.entries(from: handedOutIndex.next, through: last)
+        handedOutIndex = last
+        if last < commitIndex { nextHandOut = now + settings.applyPause }
         effects.append(.apply(entries))
     }
 

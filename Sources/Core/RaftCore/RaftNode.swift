@@ -9,8 +9,10 @@ package import PoolModel
 package struct RaftNode: Sendable {
     package let id: ServerID
     let settings: RaftSettings
-    /// The reason why the owner cannot restore a snapshot. Nil if it can.
-    let refusalOfSnapshot: @Sendable (RaftSnapshot) -> String?
+    /// Whether the owner checks a leader's snapshot (`.checkSnapshot`).
+    let checksSnapshots: Bool
+    /// The time at which the next piece of committed entries is handed out. Nil if none waits.
+    var nextHandOut: MonotonicInstant?
     /// The owner's encoding of entries. Nil if the storage and the network encode each entry themselves.
     let encode: (@Sendable (RaftEntry) -> [UInt8])?
     var random: SplitMix64
@@ -70,17 +72,17 @@ package struct RaftNode: Sendable {
     /// - Parameters:
     ///   - stored: the contents of the storage: durable, checked and contiguous.
     ///   - seed: the source of the election timeouts. It differs between servers and between runs.
-    ///   - refusalOfSnapshot: checks a leader's snapshot before it replaces anything. It returns the reason for a refusal, or nil.
+    ///   - checksSnapshots: whether the owner checks a leader's snapshot before it replaces anything.
     ///   - encode: encodes an entry of this leader. The disk and all peers then get the same bytes.
     package init(
         id: ServerID, settings: RaftSettings, stored: RaftStoredState, seed: UInt64, now: MonotonicInstant,
-        refusalOfSnapshot: @escaping @Sendable (RaftSnapshot) -> String? = { _ in nil },
+        checksSnapshots: Bool = false,
         encode: (@Sendable (RaftEntry) -> [UInt8])? = nil
     ) {
         precondition(settings.electionTimeoutLeast <= settings.electionTimeoutMost, "the election timeouts are reversed")
         self.id = id
         self.settings = settings
-        self.refusalOfSnapshot = refusalOfSnapshot
+        self.checksSnapshots = checksSnapshots
         self.encode = encode
         self.now = now
         random = SplitMix64(seed: seed)
@@ -118,7 +120,10 @@ package struct RaftNode: Sendable {
         precondition(!isGathering || input.canBeGathered, "only proposals and reads are gathered")
         self.now = max(self.now, now)
         switch input {
-        case .timePassed: timePassed()
+        case .timePassed:
+            timePassed()
+            if nextHandOut != nil { handOut() }
+        case .snapshotChecked(let index, let refusal): snapshotChecked(index, refusal: refusal)
         case .received(let message, let sender): receive(message, from: sender)
         case .writeCompleted(let sequence): writeCompleted(through: sequence)
         case .entriesRead(let first, let entries): entriesRead(from: first, entries)
@@ -138,7 +143,10 @@ package struct RaftNode: Sendable {
     }
 
     /// The time at which `.timePassed` is due. Nil if the node waits for no time.
-    package var nextDeadline: MonotonicInstant? { role == .leader ? leaderDeadline : followerDeadline }
+    package var nextDeadline: MonotonicInstant? {
+        let deadline = role == .leader ? leaderDeadline : followerDeadline
+        return nextHandOut.map { min($0, deadline ?? $0) } ?? deadline
+    }
 
     func send(_ body: RaftMessageBody, to receiver: ServerID) -> RaftEffect {
         .send(RaftMessage(term: term, body: body), to: receiver)

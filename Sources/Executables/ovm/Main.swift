@@ -40,7 +40,7 @@ struct PoolCommand: AsyncParsableCommand {
         commandName: "pool", abstract: "Create, join, show and configure a server pool.",
         subcommands: [
             PoolBootstrapCommand.self, PoolJoinCommand.self, PoolRecoverCommand.self, PoolTokenCommand.self,
-            PoolAuthorityCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
+            PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
             PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
             PoolShowCommand.self, PoolDiffCommand.self, PoolDemoCommand.self,
         ])
@@ -50,5 +50,5 @@ struct PoolCommand: AsyncParsableCommand {
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agent", abstract: "Run this server's agent, or shut down its guests.",
-        subcommands: [AgentRunCommand.self, AgentStopGuestsCommand.self])
+        subcommands: [AgentRunCommand.self, AgentSetAddressCommand.self, AgentStopGuestsCommand.self])
 }

@@ -6,4 +6,7 @@ package protocol AuthorityPort: Sendable {
     func makeAuthority() async -> PoolAuthority?
     /// Issues this server's certificate with this authority from now on, also after a restart. Failures are retried automatically.
     func useAuthority(_ authority: PoolAuthority) async
+
+    /// Shows this certificate of the organisation on the query port from now on. Nil for none.
+    func useCertificate(_ certificate: WebCertificate?) async
 }

@@ -11,6 +11,9 @@ package protocol PeerPort: Sendable {
     /// Keeps connections to these agents. Each agent must have the key that its description names.
     func setPeers(_ peers: [PeerDescription])
 
+    /// Lets these servers connect only to learn that they are out of the pool.
+    func setDismissed(_ servers: [PeerDescription])
+
     /// Tells every peer that this server closes its connections on purpose. Otherwise a peer could take it for dead.
     func goodbye()
 }
@@ -23,4 +26,6 @@ package protocol PeerEventReceiver: Sendable {
     func connectionClosed(_ server: ServerID)
     /// An operator has started the pool again without this server. The agent of `server` reports that. This agent must end.
     func superseded(by server: ServerID)
+    /// This server is out of the pool for good. The agent of `server` reports that.
+    func dismissed(by server: ServerID)
 }

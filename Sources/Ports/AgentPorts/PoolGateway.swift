@@ -11,11 +11,16 @@ package protocol PoolGateway: Sendable {
         _ command: PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex?
     ) async -> GatewayWrite
 
-    /// Runs `body` with the pool's state, when the state is as fresh as `consistency` asks. `body` must be fast, because the agent waits
-    /// for it.
+    /// Runs `body` with the pool's state, when the state is as fresh as `consistency` asks. `body` gets a copy and runs in the caller's
+    /// task, so the agent does not wait for it.
     nonisolated(nonsending) func read<Value: Sendable>(
         _ consistency: ReadConsistency, _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value
     ) async -> GatewayRead<Value>
+
+    /// Tries an entry on a copy of the newest state, in the caller's task. Nothing reaches the log.
+    ///
+    /// - Returns: the refusal that the entry would get, or nil.
+    nonisolated(nonsending) func rehearse(_ entry: PoolEntry) async -> GatewayRead<PoolRefusal?>
 
     /// The progress of tasks, by number, as the master knows it. Empty if the master does not answer within half a second.
     func taskProgress() async -> [TaskProgress]
@@ -40,13 +45,19 @@ package struct AnswerContext: Hashable, Sendable {
     package let age: Duration?
     /// Whether the agent is being stopped normally. Clients that know another server should use it from now on.
     package let isStopping: Bool
+    /// The servers that vote, sorted.
+    package let voters: [ServerID]
 
-    package init(answeredBy: ServerID, mastership: MastershipStatus, index: LogIndex, age: Duration?, isStopping: Bool = false) {
+    package init(
+        answeredBy: ServerID, mastership: MastershipStatus, index: LogIndex, age: Duration?, isStopping: Bool = false,
+        voters: [ServerID] = []
+    ) {
         self.answeredBy = answeredBy
         self.mastership = mastership
         self.index = index
         self.age = age
         self.isStopping = isStopping
+        self.voters = voters
     }
 }
 

@@ -17,8 +17,7 @@ extension PoolAPI {
         return reply(read.document, read, consistency, status: status, headers: headers)
     }
 
-    /// Answers in the same way, but creates the document outside the agent's event loop. This is for large documents, which take too long
-    /// for the loop.
+    /// Answers in the same way, and also from an earlier state if the request names one.
     ///
     /// - Parameter complete: adds facts that are not in the state, for example from this server's storage. An earlier state gets none.
     func answerAside<Document: Encodable & Sendable>(

@@ -2,7 +2,7 @@ extension PoolAPI {
     /// All operations of the query port. A test compares the OpenAPI document with this table.
     static let routes: [Route] =
         healthRoutes + poolRoutes + serverRoutes + machineRoutes + deviceRoutes + tagRoutes + ruleRoutes + tokenRoutes + accountRoutes
-        + sessionRoutes + groupRoutes + signOnRoutes + observationRoutes + storageRoutes + liveRoutes
+        + sessionRoutes + groupRoutes + signOnRoutes + observationRoutes + storageRoutes + liveRoutes + CertificateDesk.routes
 
     static let read = ["consistency"]
     static let list = read + ["limit", "after"]
@@ -49,7 +49,7 @@ extension PoolAPI {
         Route("GET", "/v1/servers", "listServers", query: list) { service, request throws(APIRefusal) in
             try await service.listServers(request)
         },
-        Route("GET", "/v1/servers/{name}", "showServer", query: read, isQuick: true) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/servers/{name}", "showServer", query: read) { service, request throws(APIRefusal) in
             try await service.showServer(request)
         },
         Route("DELETE", "/v1/servers/{name}", "removeServer") { service, request throws(APIRefusal) in
@@ -72,7 +72,7 @@ extension PoolAPI {
             try await service.listMachines(request)
         },
         Route("POST", "/v1/vms", "createMachine") { service, request throws(APIRefusal) in try await service.createMachine(request) },
-        Route("GET", "/v1/vms/{name}", "showMachine", query: read, isQuick: true) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/vms/{name}", "showMachine", query: read) { service, request throws(APIRefusal) in
             try await service.showMachine(request)
         },
         Route("PATCH", "/v1/vms/{name}", "changeMachine") { service, request throws(APIRefusal) in
@@ -81,25 +81,25 @@ extension PoolAPI {
         Route("DELETE", "/v1/vms/{name}", "deleteMachine", query: ["disks"]) { service, request throws(APIRefusal) in
             try await service.deleteMachine(request)
         },
-        Route("POST", "/v1/vms/{name}/start", "startMachine", isQuick: true) { service, request throws(APIRefusal) in
+        Route("POST", "/v1/vms/{name}/start", "startMachine") { service, request throws(APIRefusal) in
             try await service.startMachine(request)
         },
-        Route("POST", "/v1/vms/{name}/stop", "stopMachine", isQuick: true) { service, request throws(APIRefusal) in
+        Route("POST", "/v1/vms/{name}/stop", "stopMachine") { service, request throws(APIRefusal) in
             try await service.stopMachine(request)
         },
-        Route("POST", "/v1/vms/{name}/reboot", "rebootMachine", isQuick: true) { service, request throws(APIRefusal) in
+        Route("POST", "/v1/vms/{name}/reboot", "rebootMachine") { service, request throws(APIRefusal) in
             try await service.rebootMachine(request)
         },
-        Route("POST", "/v1/vms/{name}/pause", "pauseMachine", isQuick: true) { service, request throws(APIRefusal) in
+        Route("POST", "/v1/vms/{name}/pause", "pauseMachine") { service, request throws(APIRefusal) in
             try await service.pauseMachine(request)
         },
-        Route("POST", "/v1/vms/{name}/unpause", "unpauseMachine", isQuick: true) { service, request throws(APIRefusal) in
+        Route("POST", "/v1/vms/{name}/unpause", "unpauseMachine") { service, request throws(APIRefusal) in
             try await service.unpauseMachine(request)
         },
-        Route("POST", "/v1/vms/{name}/suspend", "suspendMachine", isQuick: true) { service, request throws(APIRefusal) in
+        Route("POST", "/v1/vms/{name}/suspend", "suspendMachine") { service, request throws(APIRefusal) in
             try await service.suspendMachine(request)
         },
-        Route("POST", "/v1/vms/{name}/resume", "resumeMachine", isQuick: true) { service, request throws(APIRefusal) in
+        Route("POST", "/v1/vms/{name}/resume", "resumeMachine") { service, request throws(APIRefusal) in
             try await service.resumeMachine(request)
         },
         Route("POST", "/v1/vms/{name}/migrate", "migrateMachine") { service, request throws(APIRefusal) in
@@ -172,13 +172,13 @@ extension PoolAPI {
         Route("GET", "/v1/vms/{name}/tags", "listTags", query: list + ["prefix"]) { service, request throws(APIRefusal) in
             try await service.listTags(request)
         },
-        Route("GET", "/v1/vms/{name}/tags/{key...}", "showTag", query: read, isQuick: true) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/vms/{name}/tags/{key...}", "showTag", query: read) { service, request throws(APIRefusal) in
             try await service.showTag(request)
         },
-        Route("PUT", "/v1/vms/{name}/tags/{key...}", "putTag", isQuick: true) { service, request throws(APIRefusal) in
+        Route("PUT", "/v1/vms/{name}/tags/{key...}", "putTag") { service, request throws(APIRefusal) in
             try await service.putTag(request)
         },
-        Route("DELETE", "/v1/vms/{name}/tags/{key...}", "deleteTag", isQuick: true) { service, request throws(APIRefusal) in
+        Route("DELETE", "/v1/vms/{name}/tags/{key...}", "deleteTag") { service, request throws(APIRefusal) in
             try await service.deleteTag(request)
         },
     ]
@@ -292,7 +292,7 @@ extension PoolAPI {
         Route("GET", "/v1/tasks", "listTasks", query: list + ["at"]) { service, request throws(APIRefusal) in
             try await service.listTasks(request)
         },
-        Route("GET", "/v1/tasks/{id}", "showTask", query: read + ["wait"], isQuick: true) { service, request throws(APIRefusal) in
+        Route("GET", "/v1/tasks/{id}", "showTask", query: read + ["wait"]) { service, request throws(APIRefusal) in
             try await service.showTask(request)
         },
         Route("DELETE", "/v1/tasks/{id}", "cancelTask") { service, request throws(APIRefusal) in try await service.cancelTask(request) },

@@ -14,15 +14,6 @@ extension PoolAPI {
         let sight: Sight
     }
 
-    /// A command that was proposed for a request.
-    struct StartedWrite: Sendable {
-        let command: PoolCommand
-        let principal: Principal
-        let request: APIRequest
-        /// The objects that the writer saw before.
-        let sight: Sight
-    }
-
     /// Writes a command for the request's caller.
     ///
     /// - Parameter body: the request's body. Its digest is stored with the idempotency key, so it must not contain a password.
@@ -36,24 +27,38 @@ extension PoolAPI {
         let key = try request.clientKey().map { Self.idempotencyKey($0, request.method, request.path, body: body) }
         // At a login or a join there is no caller yet, and the answer shows nothing of the pool's objects.
         let sight = request.reader?.sight ?? .nothing
-        let written = await pool.write(
-            command, principal: principal, reason: try request.reason(), idempotency: key, expected: try await expectedVersion(request))
-        return try await conclude(StartedWrite(command: command, principal: principal, request: request, sight: sight), written)
-    }
-
-    /// Records the outcome of a write, and turns a failure into a refusal.
-    func conclude(_ write: StartedWrite, _ written: GatewayWrite) async throws(APIRefusal) -> Written {
+        let entry = PoolEntry(
+            command: command, principal: principal, proposedAt: clock.now().wall, reason: try request.reason(), idempotency: key,
+            expected: try await expectedVersion(request))
+        let caller = request.reader?.caller
+        if let caller { try await admit(entry, by: caller, seenBy: sight) }
+        let written = await pool.write(command, principal: principal, reason: entry.reason, idempotency: key, expected: entry.expected)
         switch written.answer {
         case .outcome(.done(let result), let index):
-            write.request.commits.noteCommit()
-            await recordChange(write.command, by: write.principal, at: index, write.request)
-            return Written(result: result, index: index, sight: write.sight)
-        case .outcome(.refused(let refusal), _): throw await refused(refusal, by: written.context, write.command, seenBy: write.sight)
+            request.commits.noteCommit()
+            await recordChange(command, by: principal, at: index, request)
+            return Written(result: result, index: index, sight: sight)
+        case .outcome(.refused(let refusal), _):
+            if let caller { writes.noteRefusal(of: caller, at: clock.now().monotonic) }
+            throw await refused(refusal, by: written.context, command, seenBy: sight)
         case .notTaken(let cause): throw Self.notTaken(cause, written.context)
         case .unknown(let cause):
-            recordUnknownOutcome(of: write.command, by: write.principal, write.request)
+            recordUnknownOutcome(of: command, by: principal, request)
             throw Self.outcomeUnknown(cause)
         }
+    }
+
+    /// Refuses a write before it reaches the log.
+    private func admit(_ entry: PoolEntry, by caller: Caller, seenBy sight: Sight) async throws(APIRefusal) {
+        if writes.needsRehearsal(entry, by: caller, at: clock.now().monotonic) {
+            switch await pool.rehearse(entry) {
+            case .value(let refusal?, let context): throw await refused(refusal, by: context, entry.command, seenBy: sight)
+            case .value(nil, _): break
+            case .refused(let cause, let context): throw Self.notTaken(cause, context)
+            }
+        }
+        guard let wait = writes.admit(entry, by: caller, at: clock.now().monotonic) else { return }
+        throw Self.tooMany("You are making more than \(APILimits.changesPerSecond) changes per second.", wait: wait)
     }
 
     static func outcomeUnknown(_ cause: String) -> APIRefusal {

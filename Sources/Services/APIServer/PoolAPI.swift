@@ -1,7 +1,6 @@
 import AgentCore
 package import AgentPorts
 import APIDocuments
-package import EventLoops
 package import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -34,8 +33,8 @@ package final class PoolAPI: Sendable {
     let passwords = PasswordDesk()
     let logins = LoginGates()
     let metrics: APIMetrics
-    let writer = NIOLockedValueBox(AnswerWriter())
-    private let agentExecutor: LoopExecutor?
+    let writes = WriteGates()
+    private let lanes = AccountLanes()
     let table = RouteTable(routes: PoolAPI.routes)
 
     /// - Parameters:
@@ -53,16 +52,15 @@ package final class PoolAPI: Sendable {
     ///   - volumes: the storage of this server, which receives uploads; nil if this agent manages none.
     ///   - signOn: logs people in at the identity provider of their organisation.
     ///   - pages: the files of the web UI; nil if the program was built without them.
-    ///   - agentExecutor: runs the agent. Quick requests use it if their connections have the same event loop.
+
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyPatience: Duration = APILimits.readyPatience,
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none,
         consoles: (any ConsoleGateway)? = nil, generation: PoolGeneration = .first, audit: Logger? = nil,
-        volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil,
-        agentExecutor: LoopExecutor? = nil
+        volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil
     ) {
-        self.agentExecutor = agentExecutor
+
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
         self.clock = clock
@@ -79,14 +77,6 @@ package final class PoolAPI: Sendable {
         metrics = APIMetrics(monitoring.factory)
         streams = EventStreamSeats(most: APILimits.eventStreams, mostOfPrincipal: APILimits.eventStreamsOfPrincipal)
     }
-
-    /// The executor for quick requests on this event loop.
-    func executor(of eventLoop: any EventLoop) -> LoopExecutor {
-        if let agentExecutor, agentExecutor.eventLoop === eventLoop { agentExecutor } else { LoopExecutor(eventLoop) }
-    }
-
-    /// The pool for requests on this event loop, if the agent uses the same one.
-    func directPool(on eventLoop: any EventLoop) -> PoolAccess.Direct? { agentExecutor?.eventLoop === eventLoop ? pool.direct : nil }
 
     /// Answers a request. An error becomes a problem document.
     package func reply(to request: APIRequest) async -> APIReply {
@@ -106,37 +96,41 @@ package final class PoolAPI: Sendable {
     func reply(to routed: RoutedRequest) async -> APIReply {
         let start = clock.now().monotonic
         metrics.began()
-        var isCallerKnown = false
+        var caller: Caller?
         var reply: APIReply
         do throws(APIRefusal) {
-            reply = try await answer(routed, &isCallerKnown)
+            reply = try await answer(routed, &caller)
         } catch {
+            if let caller { recordRefusal(error, of: caller.principal, routed.request) }
             reply = APIReply(routed.request.commits.corrected(error))
             if error.problem.answer != nil, routed.request.query["consistency"] == "stale" {
                 reply.headers += Self.headers(ofAge: error.stateAge, .stale)
             }
         }
-        reply.isCallerKnown = isCallerKnown
+        reply.caller = caller
         return metrics.ended(routed.route.operation, with: reply, after: clock.now().monotonic - start)
     }
 
-    /// - Parameter isCallerKnown: becomes true if the pool knows the request's credential, even if the request is refused.
-    private func answer(_ routed: RoutedRequest, _ isCallerKnown: inout Bool) async throws(APIRefusal) -> APIReply {
+    /// - Parameter caller: is set if the pool knows the request's credential, even if the request is refused.
+    private func answer(_ routed: RoutedRequest, _ caller: inout Caller?) async throws(APIRefusal) -> APIReply {
         let route = routed.route
         var request = routed.request
         try request.checkSender(of: route.mediaType)
         // An unknown caller is refused before the body is read.
         if route.access != .everyone {
             let reader = try await reader(of: request)
-            isCallerKnown = true
+            caller = reader.caller
             try admit(reader.caller)
             try route.check(reader.caller)
             request.reader = reader
             // A request that changes nothing makes no write, so the write cannot be the only place that checks the key.
             if route.method != "GET" { _ = try request.clientKey() }
         }
-        let reply = try await route.handler(self, request)
-        return try Self.unchanged(reply, for: request) ?? reply
+        let work = { [request] () async throws(APIRefusal) -> APIReply in
+            let reply = try await route.handler(self, request)
+            return try Self.unchanged(reply, for: request) ?? reply
+        }
+        return if let caller { try await lanes.run(for: caller.payer, work) } else { try await work() }
     }
 
     /// Finds the caller of a request in this server's own copy of the state. If the copy does not have the credential, the pool is asked.
@@ -147,6 +141,7 @@ package final class PoolAPI: Sendable {
     func reader(of request: APIRequest) async throws(APIRefusal) -> PoolAccess.Reader {
         if let reader = request.reader { return reader }
         let credential = request.credential
+        if credential == .nothing { try admitStranger(request) }
         do throws(APIRefusal) {
             return try await reader(showing: credential, .stale)
         } catch {

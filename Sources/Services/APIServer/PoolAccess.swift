@@ -69,87 +69,6 @@ struct PoolAccess: Sendable {
         return Reader(caller: caller, sight: rights.seen, usable: rights.usable)
     }
 
-    // MARK: Without a task
-
-    /// The pool for requests on the agent's own event loop. Nil if `gateway` cannot do that.
-    var direct: Direct? { (gateway as? any DirectGateway).map { Direct(gateway: $0) } }
-
-    /// The pool for requests on the agent's own event loop. All functions must be called there.
-    struct Direct: Sendable {
-        fileprivate let gateway: any DirectGateway
-
-        /// A valid credential, with its owner.
-        struct Login: Sendable {
-            let reader: Reader
-            fileprivate let credential: ShownCredential
-            fileprivate let time: PoolTime
-            /// The index of the state that has accepted the credential. Nil if that state had entries that may not be committed.
-            fileprivate let index: LogIndex?
-
-            /// The owner's sight in this state. A committed state never changes, so only another index needs another check.
-            fileprivate func sight(in state: PoolState) throws(APIRefusal) -> Sight {
-                state.appliedIndex == index ? reader.sight : try PoolAccess.reader(showing: credential, at: time, state).sight
-            }
-        }
-
-        /// Finds the caller with this credential in this server's own copy of the state.
-        func login(showing credential: ShownCredential, at now: PoolTime) throws(APIRefusal) -> Login {
-            let found = gateway.look { state, context in
-                Result { () throws(APIRefusal) in
-                    Login(
-                        reader: try PoolAccess.reader(showing: credential, at: now, state), credential: credential, time: now,
-                        index: state.appliedIndex == context.index ? context.index : nil)
-                }
-            }
-            guard let found else { throw PoolAPI.agentStopped() }
-            return try found.get()
-        }
-
-        /// Reads a tag for the owner of a credential, which must be valid in the state of the answer.
-        ///
-        /// - Parameter done: called once with the tag. Nil if the answer is a refusal.
-        func tag(
-            _ key: TagKey, of machine: VirtualMachineName, _ consistency: ReadConsistency, for login: Login,
-            _ done: @escaping @Sendable (SeenTag?) -> Void
-        ) {
-            let look: @Sendable (PoolState, AnswerContext) -> SeenTag? = { state, context in
-                do throws(APIRefusal) {
-                    return state.tag(key, of: machine, seenBy: try login.sight(in: state)).map { tag in
-                        SeenTag(
-                            value: tag.value, version: tag.version, answer: AnswerReflection(context, in: state), age: context.age)
-                    }
-                } catch {
-                    return nil
-                }
-            }
-            if consistency == .stale { done(gateway.look(look) ?? nil) } else { gateway.lookFresh(look) { done($0 ?? nil) } }
-        }
-
-        /// Returns the version of a machine, and the state of the answer, from this server's own copy. Nil if the machine is gone.
-        func machine(_ name: VirtualMachineName, seenBy sight: Sight) -> (version: LogIndex, answer: AnswerReflection)? {
-            let found = gateway.look { state, context in
-                state.version(of: name, seenBy: sight).map { (version: $0, answer: AnswerReflection(context, in: state)) }
-            }
-            return found ?? nil
-        }
-
-        func write(
-            _ command: PoolCommand, by principal: Principal, reason: String, idempotency: IdempotencyKey?,
-            _ done: @escaping @Sendable (GatewayWrite) -> Void
-        ) {
-            gateway.propose(command, principal: principal, reason: reason, idempotency: idempotency, expected: nil, done)
-        }
-    }
-
-    /// A tag, with the state of the answer.
-    struct SeenTag: Sendable {
-        let value: String
-        let version: LogIndex
-        let answer: AnswerReflection
-        /// The greatest possible age of the state. Nil if it is unknown, or if the state is the newest.
-        let age: Duration?
-    }
-
     // MARK: History
 
     /// A part of the pool's log, as one reader may see it.
@@ -205,6 +124,8 @@ struct PoolAccess: Sendable {
         await gateway.write(command, principal: principal, reason: reason, idempotency: idempotency, expected: expected)
     }
 
+    func rehearse(_ entry: PoolEntry) async -> GatewayRead<PoolRefusal?> { await gateway.rehearse(entry) }
+
     /// The progress of tasks, by number. It names no objects.
     func taskProgress() async -> [TaskProgress] { await gateway.taskProgress() }
 
@@ -232,14 +153,5 @@ extension PoolEventKind {
             true
         default: false
         }
-    }
-}
-
-extension AnswerReflection {
-    /// Creates the description of the state that an answer reflects. A view of the state would first copy it.
-    fileprivate init(_ context: AnswerContext, in state: PoolState) {
-        self.init(
-            master: context.mastership.master.flatMap { state.servers[$0]?.name.text }, term: context.mastership.term.number,
-            index: state.appliedIndex.number, servers: state.membersChangedAt.number)
     }
 }

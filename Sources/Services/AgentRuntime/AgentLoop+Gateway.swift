@@ -12,9 +12,20 @@ extension AgentLoop: PoolGateway {
         }
     }
 
-    package func read<Value: Sendable>(
+    package nonisolated(nonsending) func read<Value: Sendable>(
         _ consistency: ReadConsistency, _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value
     ) async -> GatewayRead<Value> {
+        await copy(consistency) { state, _ in state.forReaders() }.map(body)
+    }
+
+    package nonisolated(nonsending) func rehearse(_ entry: PoolEntry) async -> GatewayRead<PoolRefusal?> {
+        await copy(.linearizable) { state, _ in state.forReaders(trying: entry) }.map { state, _ in state.refusal(of: entry) }
+    }
+
+    /// The only part of a read that runs on the loop. A copy shares its tables with the state, so its cost does not grow with the pool.
+    private func copy(_ consistency: ReadConsistency, _ body: @escaping @Sendable (PoolState, AnswerContext) -> PoolState) async
+        -> GatewayRead<PoolState>
+    {
         if consistency == .stale { return lookStale(body) }
         let client = makeClient()
         return await withTaskCancellationHandler {
@@ -89,7 +100,7 @@ extension AgentLoop: PoolGateway {
     func answerContext(age: Duration?) -> AnswerContext {
         AnswerContext(
             answeredBy: core.identity.server, mastership: core.mastershipStatus, index: core.state.appliedIndex, age: age,
-            isStopping: core.isStopping)
+            isStopping: core.isStopping, voters: core.raft.configuration.voters)
     }
 
     private func makeClient() -> ClientRequestID {
@@ -110,42 +121,11 @@ extension AgentLoop: PoolGateway {
     }
 }
 
-extension AgentLoop: DirectGateway {
-    package nonisolated func propose(
-        _ command: PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex?,
-        _ done: @escaping @Sendable (GatewayWrite) -> Void
-    ) {
-        assumeIsolated { $0.startWrite(command, principal, reason, idempotency, expected, done) }
-    }
-
-    package nonisolated func look<Value: Sendable>(_ body: @Sendable (PoolState, AnswerContext) -> Value) -> Value? {
-        assumeIsolated { loop in
-            guard !loop.hasEnded else { return nil }
-            let context = loop.answerContext(age: loop.core.stateAge(at: loop.ports.clock.now()))
-            return loop.core.lookStale { body($0, context) }
+extension GatewayRead {
+    fileprivate func map<Other>(_ body: (Value, AnswerContext) -> Other) -> GatewayRead<Other> {
+        switch self {
+        case .value(let value, let context): .value(body(value, context), context)
+        case .refused(let cause, let context): .refused(cause: cause, context)
         }
-    }
-
-    package nonisolated func lookFresh<Value: Sendable>(
-        _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value, _ done: @escaping @Sendable (Value?) -> Void
-    ) {
-        assumeIsolated { loop in
-            guard !loop.hasEnded else { return done(nil) }
-            loop.gatheredLooks.append { loop, context in done(context.map { context in loop.core.look { body($0, context) } }) }
-            if loop.gatheredLooks.count == 1 { onLoop { $0.startLooks() } }
-        }
-    }
-
-    /// Passes all gathered reads to the core as one. It begins after each of them has arrived, so it is linearizable for all.
-    private func startLooks() {
-        let looks = gatheredLooks
-        gatheredLooks = []
-        guard !hasEnded else { return looks.forEach { $0(self, nil) } }
-        let client = makeClient()
-        reads[client] = { loop, answer in
-            let context: AnswerContext? = if case .ready(let age) = answer { loop.answerContext(age: age) } else { nil }
-            for look in looks { look(loop, context) }
-        }
-        take(.read(client, .linearizable))
     }
 }

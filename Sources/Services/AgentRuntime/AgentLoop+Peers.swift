@@ -8,5 +8,7 @@ extension AgentLoop: PeerEventReceiver {
     package nonisolated func connected(_ server: ServerID) { submit(.peerConnected(server)) }
     package nonisolated func unreachable(_ server: ServerID) { submit(.peerUnreachable(server)) }
     package nonisolated func connectionClosed(_ server: ServerID) { submit(.peerConnectionClosed(server)) }
+    package nonisolated func dismissed(by server: ServerID) { submit(.dismissed(by: server)) }
+
     package nonisolated func superseded(by server: ServerID) { onLoop { $0.endSuperseded(by: server) } }
 }

@@ -37,11 +37,12 @@ package actor AgentLoop {
     /// Each element makes the server read its facts.
     private let factsWanted: AsyncStream<Void>
     private let factsWanter: AsyncStream<Void>.Continuation
+    /// The organisation's certificates, in the order of the log.
+    private let certificates: AsyncStream<WebCertificate?>
+    private let certificateWanter: AsyncStream<WebCertificate?>.Continuation
     var watchers: [UInt64: AsyncStream<LogIndex>.Continuation] = [:]
     /// The requests that have arrived in this turn of the event loop.
     private var gathered: [AgentInput] = []
-    /// The direct reads that have arrived in this turn of the event loop. Their context is nil after a refusal.
-    var gatheredLooks: [@Sendable (isolated AgentLoop, AnswerContext?) -> Void] = []
 
     private var timer: Scheduled<Void>?
     private var timerDeadline: MonotonicInstant?
@@ -56,6 +57,7 @@ package actor AgentLoop {
         self.log = log
         (calls, callQueue) = AsyncStream.makeStream()
         (factsWanted, factsWanter) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+        (certificates, certificateWanter) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
     /// Runs the agent until it was stopped normally.
@@ -70,6 +72,7 @@ package actor AgentLoop {
             group.addTask { await self.followHypervisor() }
             group.addTask { await self.readFacts() }
             group.addTask { await self.wantFactsAgain() }
+            group.addTask { await self.useCertificates() }
             let outcome = await self.awaitEnd()
             group.cancelAll()
             self.callQueue.finish()
@@ -143,6 +146,7 @@ package actor AgentLoop {
             case .readEntries(let first, let last): readEntries(from: first, through: last)
             case .send(let message, let peer): ports.peers.send(message, to: peer)
             case .encodeSnapshot(let state, let index): callQueue.yield(.encodeSnapshot(state, index: index))
+            case .decodeSnapshot(let data, let index): callQueue.yield(.decodeSnapshot(data, index: index, core.decoder))
             case .answerWrite(let client, let answer): answerWrite(client, answer)
             case .answerRead(let client, let answer): reads.removeValue(forKey: client)?(self, answer)
             case .answerProgress(let client, let tasks): progressReads.removeValue(forKey: client)?.resume(returning: tasks)
@@ -155,6 +159,8 @@ package actor AgentLoop {
                 repositories = places
                 factsWanter.yield()
             case .peersChanged(let peers): ports.peers.setPeers(peers)
+            case .dismissedChanged(let servers): ports.peers.setDismissed(servers)
+            case .useCertificate(let certificate): certificateWanter.yield(certificate)
             case .makeAuthority: callQueue.yield(.makeAuthority)
             case .useAuthority(let authority): callQueue.yield(.useAuthority(authority))
             case .applied(let index): for watcher in watchers.values { watcher.yield(index) }
@@ -303,6 +309,10 @@ package actor AgentLoop {
 
     private nonisolated func followHypervisor() async {
         for await _ in ports.hypervisor.changes() { submit(.domainsChanged) }
+    }
+
+    private nonisolated func useCertificates() async {
+        for await certificate in certificates { await ports.authority.useCertificate(certificate) }
     }
 
     private nonisolated func wantFactsAgain() async {

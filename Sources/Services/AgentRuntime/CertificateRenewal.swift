@@ -13,6 +13,8 @@ package actor CertificateRenewal {
     private var reports = RenewalFailureReports()
     /// The new authority from the pool's state, until this server uses it.
     private var wanted: PoolAuthority?
+    private var web: WebCertificate?
+    private var webReports = RenewalFailureReports()
 
     /// The longest time between two checks. A check costs nothing. Clients reject a certificate that was issued with a wrong clock, until
     /// the first check after the clock was corrected.
@@ -46,6 +48,10 @@ package actor CertificateRenewal {
         let now = clock.now()
         let time = CertificateTime(secondsSinceEpoch: now.wall.milliseconds / 1_000)
         takeAuthority()
+        if let web, web.isNearEnd(at: now.wall), webReports.isDue(at: now.monotonic, isNearEnd: false) {
+            let end = CertificateTime(secondsSinceEpoch: web.expiresAt.milliseconds / 1_000)
+            log.warning("The \(web) is valid only until \(end). Set a new one: `ovm pool certificate set CHAIN KEY`.")
+        }
         let lifetime = credential.certificate.lifetime
         let isDue = lifetime.isRenewalDue(at: time, authority: credential.authority.certificate.lifetime)
         guard isDue || !credential.isIssuedByAuthority else {
@@ -120,6 +126,18 @@ extension CertificateRenewal: AuthorityPort {
     package func useAuthority(_ authority: PoolAuthority) {
         wanted = authority
         _ = check()
+    }
+
+    package func useCertificate(_ certificate: WebCertificate?) {
+        web = certificate
+        webReports.end()
+        do throws(WebCredential.Fault) {
+            credential.web.replace(
+                with: try certificate.map { (web) throws(WebCredential.Fault) in try WebCredential(chain: web.chain, key: web.privateKey) })
+        } catch {
+            credential.web.replace(with: nil)
+            log.error("This server cannot use the organisation's certificate (\(error)). Set another one: `ovm pool certificate set`.")
+        }
     }
 }
 

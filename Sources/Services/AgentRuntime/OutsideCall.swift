@@ -12,6 +12,7 @@ enum OutsideCall: Sendable {
     /// An operation on the pool's storage. The end of the sequence cancels it.
     case store(StorageAttempt, StorageOperation, cancellation: AsyncStream<Never>)
     case encodeSnapshot(PoolState, index: LogIndex)
+    case decodeSnapshot([UInt8], index: LogIndex, any PoolStateDecoding)
     case makeAuthority
     case useAuthority(PoolAuthority)
 
@@ -39,6 +40,8 @@ enum OutsideCall: Sendable {
             return .storageEnded(attempt, result)
         case .encodeSnapshot(let state, let index):
             return .snapshotEncoded(index: index, data: ports.snapshots.encode(state))
+        case .decodeSnapshot(let data, let index, let decoder):
+            return .snapshotDecoded(index: index, Result { () throws(PoolStateDecodingError) in try decoder.decode(data) })
         case .makeAuthority: return await ports.authority.makeAuthority().map { .authorityMade($0) }
         case .useAuthority(let authority):
             await ports.authority.useAuthority(authority)

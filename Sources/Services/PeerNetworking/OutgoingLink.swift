@@ -19,8 +19,10 @@ struct OutgoingLink {
     var state = State.idle
     /// The pause after the next failure.
     var pause: Duration
-    /// The last logged cause. A permanent cause is logged only once.
-    var lastCause: String?
+    /// The address of the latest attempt.
+    var address: String?
+    /// The last logged causes. A permanent cause is logged only once.
+    var loggedCauses: [String] = []
     /// Whether a message was dropped without a connection, and the core does not know it yet.
     var hasDropped = false
     /// Whether the queue was full and the core knows it. Ends when half of the queue is free again.

@@ -14,7 +14,7 @@ extension PeerNetwork {
         let former = peers
         let others = listed.filter { $0.server != configuration.server }
         peers = Dictionary(others.map { ($0.server, $0) }) { first, _ in first }
-        configuration.servers.replace(with: Dictionary(uniqueKeysWithValues: peers.values.map { ($0.server.number, $0.key) }))
+        acceptKeys()
         for (route, link) in outgoing where peers[route.server] == nil {
             link.cancelRetry()
             outgoing[route] = nil
@@ -35,6 +35,16 @@ extension PeerNetwork {
         }
     }
 
+    func setDismissedNow(_ servers: [PeerDescription]) {
+        dismissed = Dictionary(servers.map { ($0.server, $0) }) { first, _ in first }
+        acceptKeys()
+    }
+
+    private func acceptKeys() {
+        configuration.servers.replace(
+            with: Dictionary([peers.values, dismissed.values].joined().map { ($0.server.number, $0.key) }) { first, _ in first })
+    }
+
     /// Starts the next attempt without the rest of the pause.
     func retryAtOnce(_ route: PeerRoute) {
         guard let link = outgoing[route] else { return }
@@ -52,9 +62,11 @@ extension PeerNetwork {
 
     private func connect(_ route: PeerRoute) {
         guard !isClosing, outgoing[route] != nil, let peer = peers[route.server] else { return }
-        guard let (host, port) = Self.hostAndPort(peer.address) else {
+        let address = addresses.address(of: peer)
+        outgoing[route]?.address = address
+        guard let (host, port) = Self.hostAndPort(address) else {
             outgoing[route]?.state = .idle
-            return logOnce(route, "its address \"\(peer.address)\" does not have the form HOST:PORT")
+            return logOnce(route, "its address \"\(address)\" does not have the form HOST:PORT")
         }
         let attempt = nextNumber()
         outgoing[route]?.state = .connecting(attempt: attempt)
@@ -86,7 +98,7 @@ extension PeerNetwork {
     func connected(_ route: PeerRoute, _ id: PeerConnectionID) {
         guard let link = outgoing[route], link.holds(id) else { return end(id, .replaced) }
         outgoing[route]?.state = .connected(id, since: .now())
-        outgoing[route]?.lastCause = nil
+        outgoing[route]?.loggedCauses = []
         outgoing[route]?.hasDropped = false
         receiver?.connected(route.server)
     }
@@ -110,6 +122,7 @@ extension PeerNetwork {
 
     private func attemptFailed(_ route: PeerRoute, _ cause: String) {
         logOnce(route, cause)
+        if let peer = peers[route.server], let address = outgoing[route]?.address { addresses.failed(address, of: peer) }
         scheduleConnect(route)
         guard outgoing[route]?.hasDropped == true else { return }
         outgoing[route]?.hasDropped = false
@@ -125,8 +138,9 @@ extension PeerNetwork {
     }
 
     private func logOnce(_ route: PeerRoute, _ cause: String) {
-        guard outgoing[route]?.lastCause != cause else { return }
-        outgoing[route]?.lastCause = cause
+        guard let logged = outgoing[route]?.loggedCauses, !logged.contains(cause) else { return }
+        // A peer has up to three addresses, and each can fail in its own way.
+        outgoing[route]?.loggedCauses = logged.suffix(2) + [cause]
         let name = nameInLog(route.server)
         log.info("There is no connection to server \(name). \(Self.sentence(cause))", metadata: ["channel": "\(route.channel)"])
     }

@@ -67,14 +67,18 @@ extension PeerNetwork {
         if let route = connection.route, route.server != server {
             return end(id, .anotherServer(name: nameInLog(server)))
         }
-        guard peers[server] != nil else { return end(id, .notAMember(server)) }
+        guard peers[server] != nil || dismissed[server] != nil else { return end(id, .notAMember(server)) }
         connections[id]?.server = server
         if let route = connection.route { introduce(id, on: route.channel) }
     }
 
     private func introduce(_ id: PeerConnectionID, on channel: PeerChannel) {
         let (pool, server, generation) = (configuration.pool, configuration.server, configuration.generation)
-        write(.hello(PeerHello(pool: pool, server: server, channel: channel, generation: generation)), on: id)
+        let isDismissal = connections[id]?.server.map { dismissed[$0] != nil } ?? false
+        let hello = PeerHello(
+            pool: pool, server: server, channel: channel, generation: generation, address: configuration.announcedAddress,
+            isDismissal: isDismissal)
+        write(.hello(hello), on: id)
         flush(id)
     }
 
@@ -88,10 +92,12 @@ extension PeerNetwork {
                 end(id, .tooOld(hello.wireVersion, oldest: WireVersion.oldestFrames))
                 return false
             }
+            guard !endsMembership(hello, on: id, connection, server) else { return false }
             guard hello.generation == configuration.generation else {
                 refuse(hello, on: id, connection, server)
                 return false
             }
+            addresses.heard(hello.address, of: server)
             introduced(id, connection, hello.channel, server)
         case .message(let message) where isListenedTo:
             latest[server] = id
@@ -109,6 +115,21 @@ extension PeerNetwork {
         guard !connection.isIntroduced, hello.server == connection.server, hello.pool == configuration.pool else { return false }
         guard let route = connection.route else { return true }
         return hello.channel == route.channel
+    }
+
+    /// Ends the connection if one of the two servers is out of the pool. Nothing that a dismissed server says counts.
+    private func endsMembership(_ hello: PeerHello, on id: PeerConnectionID, _ connection: PeerConnection, _ server: ServerID) -> Bool {
+        if dismissed[server] != nil {
+            if connection.route == nil { introduce(id, on: hello.channel) }
+            end(id, .notAMember(server))
+            return true
+        }
+        // The servers of an earlier generation may have formed a pool of their own, and removed this server there.
+        guard hello.isDismissal, hello.generation == configuration.generation || hello.generation.isLater(than: configuration.generation)
+        else { return false }
+        end(id, .dismissed)
+        receiver?.dismissed(by: server)
+        return true
     }
 
     /// Refuses an agent of another generation of the pool (hazard B21). That agent first receives the HELLO of this one, because the agent

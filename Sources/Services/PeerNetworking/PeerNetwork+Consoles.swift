@@ -14,7 +14,7 @@ extension PeerNetwork: ConsoleGateway {
         guard !isClosing, let peer = peers[server] else {
             throw .lost(cause: "The server that received your command cannot reach the virtual machine's server at the moment.")
         }
-        guard let (host, port) = Self.hostAndPort(peer.address) else {
+        guard let (host, port) = Self.hostAndPort(addresses.address(of: peer)) else {
             throw .faulty(
                 cause:
                     """

@@ -43,7 +43,7 @@ extension PeerNetwork: TransferPort {
         guard !isClosing, let peer = peers[transfer.peer] else {
             throw TransferFailure("The source server does not know the address of the target server. Check `ovm server ls`.")
         }
-        guard let (host, port) = Self.hostAndPort(peer.address) else {
+        guard let (host, port) = Self.hostAndPort(addresses.address(of: peer)) else {
             throw TransferFailure(
                 """
                 The pool has stored "\(peer.address)" as the address of server \(peer.name), but an address must have the form HOST:PORT. \

@@ -23,6 +23,9 @@ package actor PeerNetwork: PeerPort {
     private(set) var consoles: (any ConsoleCallReceiver)?
 
     var peers: [ServerID: PeerDescription] = [:]
+    /// The servers that may connect only to learn that they are out of the pool.
+    var dismissed: [ServerID: PeerDescription] = [:]
+    var addresses: PeerAddresses
     var outgoing: [PeerRoute: OutgoingLink] = [:]
     var connections: [PeerConnectionID: PeerConnection] = [:]
     /// The accepted connection that carried each peer's latest message.
@@ -52,6 +55,7 @@ package actor PeerNetwork: PeerPort {
         self.eventLoop = eventLoop
         self.log = log
         counters = PeerMetrics(factory)
+        addresses = PeerAddresses(hints: configuration.addressHints)
         lines = LineBudget(linesPerMinute: configuration.limits.logLinesPerMinute)
     }
 
@@ -88,6 +92,8 @@ package actor PeerNetwork: PeerPort {
     }
 
     package nonisolated func setPeers(_ peers: [PeerDescription]) { onLoop { $0.setPeersNow(peers) } }
+
+    package nonisolated func setDismissed(_ servers: [PeerDescription]) { onLoop { $0.setDismissedNow(servers) } }
 
     package nonisolated func send(_ message: PeerMessage, to server: ServerID) { onLoop { $0.sendNow(message, to: server) } }
 

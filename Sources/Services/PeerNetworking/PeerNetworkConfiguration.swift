@@ -15,6 +15,10 @@ package struct PeerNetworkConfiguration: Sendable {
     package let host: String
     /// The port to listen on. With 0, the system chooses a port.
     package let port: Int
+    /// `HOST:PORT` at which others reach this agent. It names that in each introduction. Empty if it is unknown.
+    package var announcedAddress = ""
+    /// Further addresses of peers, for the time until the pool's state has their new ones.
+    package var addressHints: [ServerName: String] = [:]
     /// The certificates. They are replaced when they are renewed.
     package let tls: CurrentTLSContext
     /// The server keys by which `tls` checks peers. The network updates them.

@@ -9,6 +9,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
     case notAMember(ServerID)
     case anotherServer(name: String)
     case anotherPool
+    case dismissed
     /// An operator has started the pool again on one server, without this server (`isLater`) or without the other one.
     case anotherGeneration(isLater: Bool, name: String)
     case replaced
@@ -27,6 +28,7 @@ enum PeerRefusal: Error, Hashable, Sendable {
         case .notAMember(let server): "the other side (server number \(server)) is not a current member of the pool"
         case .anotherServer(let name): "the wrong server (\(name)) answered"
         case .anotherPool: "the other side belongs to another pool"
+        case .dismissed: "the local server was removed from the pool"
         case .anotherGeneration(true, _):
             "`ovm pool recover` has excluded the local server from the pool"
         case .anotherGeneration(false, let name):

@@ -16,6 +16,9 @@ extension PoolSimulation {
                 queue.add(.diskRead(server.id, run: server.run, from: first, through: last), at: now + 300_000)
             case .send(let message, let peer): send(message, from: server, to: peer)
             case .encodeSnapshot(let state, let index): encode(state, index: index, on: server)
+            case .decodeSnapshot(let data, let index):
+                let result = Result { () throws(PoolStateDecodingError) in try coding.decode(data) }
+                queueInput(.snapshotDecoded(index: index, result), for: server, after: random.nanoseconds(100_000...20_000_000))
             case .answerWrite(let client, let answer): writeAnswered(client, answer)
             case .answerRead(let client, let answer): readAnswered(client, answer, by: server)
             case .listDomains(let number): list(number, on: server)
@@ -29,7 +32,7 @@ extension PoolSimulation {
                 let key = SimulatedIdentity.digest(of: random.next())
                 let made = PoolAuthority(key: key, certificate: key.bytes, privateKey: key.bytes)
                 queueInput(.authorityMade(made), for: server, after: random.nanoseconds(100_000...5_000_000))
-            case .applied, .mastershipChanged, .goodbye, .notice, .answerProgress, .useAuthority: break
+            case .applied, .mastershipChanged, .goodbye, .notice, .answerProgress, .useAuthority, .useCertificate, .dismissedChanged: break
             case .halt(let sentence), .retire(let sentence): halted(server, sentence)
             case .stopped: end(server, isOrderly: true)
             }

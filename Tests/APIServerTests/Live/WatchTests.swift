@@ -55,10 +55,10 @@ struct WatchTests {
     func renamesAtOnce() async throws {
         let scene = try await TwoGroups().scene
         var documents = LiveDocuments()
-        documents.update(to: PoolView(await scene.gateway.state, seenBy: .everything), master: nil, isReview: false)
+        documents.update(to: PoolView(await scene.gateway.state, seenBy: .everything), master: nil, voters: [], isReview: false)
 
         _ = try await scene.send("PATCH", "/v1/groups/others", #"{"name": "rest"}"#)
-        documents.update(to: PoolView(await scene.gateway.state, seenBy: .everything), master: nil, isReview: false)
+        documents.update(to: PoolView(await scene.gateway.state, seenBy: .everything), master: nil, voters: [], isReview: false)
 
         #expect(documents.machines.documents(after: .zero).contains { $0.group == "rest" })
     }

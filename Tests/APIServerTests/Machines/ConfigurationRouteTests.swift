@@ -82,7 +82,7 @@ struct ConfigurationRouteTests {
         func addresses(_ scene: Scene) async throws -> [String] {
             let machine = try #require(await scene.gateway.state.machines.values.first)
             let settings = try DomainConfigurationText.parse(machine.configuration, file: "").settings
-            return settings.devices((machine.uuid.high, machine.uuid.low)).map(\.device)
+            return settings.devices(machine.requirements.interfaces.map(\.address)).map(\.device)
         }
         let before = try await addresses(scene)
         _ = try await scene.send("DELETE", "/v1/vms/web01")

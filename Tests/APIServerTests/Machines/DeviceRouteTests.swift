@@ -15,7 +15,7 @@ struct DeviceRouteTests {
     private func devices(_ scene: Scene) async throws -> [String] {
         let machine = try #require(await scene.gateway.state.machines.values.first)
         let settings = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").settings
-        return settings.devices((machine.uuid.high, machine.uuid.low)).map(\.device)
+        return settings.devices(machine.requirements.interfaces.map(\.address)).map(\.device)
     }
 
     private func run(_ scene: Scene) async throws -> VirtualMachineID {

@@ -593,6 +593,59 @@ nonisolated struct WireReplaceAuthority: Sendable {
   fileprivate var _authority: WireAuthority? = nil
 }
 
+nonisolated struct WireWebCertificate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var chain: Data = Data()
+
+  var privateKey: Data = Data()
+
+  var names: [String] = []
+
+  var expiresAtMilliseconds: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireSetCertificate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var certificate: WireWebCertificate {
+    get {_certificate ?? WireWebCertificate()}
+    set {_certificate = newValue}
+  }
+  /// Returns true if `certificate` has been explicitly set.
+  var hasCertificate: Bool {self._certificate != nil}
+  /// Clears the value of `certificate`. Subsequent reads from it will return its default value.
+  mutating func clearCertificate() {self._certificate = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _certificate: WireWebCertificate? = nil
+}
+
+nonisolated struct WireAddresses: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var peer: String = String()
+
+  var query: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
 nonisolated struct WireCreatePool: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -685,6 +738,16 @@ nonisolated struct WireChangeSettings: Sendable {
 
   var unreleasedPaths: [String] = []
 
+  /// An empty list lets the pool choose.
+  var voters: WirePreferredServers {
+    get {_voters ?? WirePreferredServers()}
+    set {_voters = newValue}
+  }
+  /// Returns true if `voters` has been explicitly set.
+  var hasVoters: Bool {self._voters != nil}
+  /// Clears the value of `voters`. Subsequent reads from it will return its default value.
+  mutating func clearVoters() {self._voters = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -692,6 +755,7 @@ nonisolated struct WireChangeSettings: Sendable {
   fileprivate var _overcommitRatio: Int64? = nil
   fileprivate var _voterLimit: Int64? = nil
   fileprivate var _voterReplacementNanoseconds: Int64? = nil
+  fileprivate var _voters: WirePreferredServers? = nil
 }
 
 nonisolated struct WireHello: Sendable {
@@ -754,6 +818,15 @@ nonisolated struct WireHello: Sendable {
 
   var strays: [WireStray] = []
 
+  var addresses: WireAddresses {
+    get {_addresses ?? WireAddresses()}
+    set {_addresses = newValue}
+  }
+  /// Returns true if `addresses` has been explicitly set.
+  var hasAddresses: Bool {self._addresses != nil}
+  /// Clears the value of `addresses`. Subsequent reads from it will return its default value.
+  mutating func clearAddresses() {self._addresses = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -763,6 +836,7 @@ nonisolated struct WireHello: Sendable {
   fileprivate var _storage: WireUuid? = nil
   fileprivate var _facts: WireFacts? = nil
   fileprivate var _hardware: WireUuid? = nil
+  fileprivate var _addresses: WireAddresses? = nil
 }
 
 /// An unmanaged domain: no placement on its server needs it. Without an epoch, the pool did not create it.
@@ -3119,6 +3193,14 @@ nonisolated struct WireCommand: Sendable {
     set {kind = .createGroup(newValue)}
   }
 
+  var setCertificate: WireSetCertificate {
+    get {
+      if case .setCertificate(let v)? = kind {return v}
+      return WireSetCertificate()
+    }
+    set {kind = .setCertificate(newValue)}
+  }
+
   var addRepository: WireAddRepository {
     get {
       if case .addRepository(let v)? = kind {return v}
@@ -3207,6 +3289,7 @@ nonisolated struct WireCommand: Sendable {
     case recoverPool(WireRecoverPool)
     case group(WireGroupRequest)
     case createGroup(WireCreateGroup)
+    case setCertificate(WireSetCertificate)
     case addRepository(WireAddRepository)
     case repository(WireRepositoryRequest)
     case createVolume(WireCreateVolume)
@@ -4051,6 +4134,12 @@ nonisolated struct WirePeerHello: Sendable {
 
   /// The restarts of the pool on one server. Agents of different generations exchange no messages.
   var generation: UInt64 = 0
+
+  /// HOST:PORT at which the sender listens. Empty if it does not know.
+  var address: String = String()
+
+  /// The receiver is out of the pool for good.
+  var isDismissal: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5473,6 +5562,20 @@ nonisolated struct WireAccountState: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
+nonisolated struct WireBinnedSpace: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var untilMilliseconds: Int64 = 0
+
+  var mebibytes: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
 nonisolated struct WireGroupState: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -5492,6 +5595,8 @@ nonisolated struct WireGroupState: Sendable {
   mutating func clearQuota() {self._quota = nil}
 
   var changedAt: UInt64 = 0
+
+  var bin: [WireBinnedSpace] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6371,6 +6476,25 @@ nonisolated struct WirePoolSnapshot: @unchecked Sendable {
   var hasStorage: Bool {_storage._storage != nil}
   /// Clears the value of `storage`. Subsequent reads from it will return its default value.
   mutating func clearStorage() {_uniqueStorage()._storage = nil}
+
+  var lastAddress: UInt64 {
+    get {_storage._lastAddress}
+    set {_uniqueStorage()._lastAddress = newValue}
+  }
+
+  var chosenVoters: [UInt64] {
+    get {_storage._chosenVoters}
+    set {_uniqueStorage()._chosenVoters = newValue}
+  }
+
+  var webCertificate: WireWebCertificate {
+    get {_storage._webCertificate ?? WireWebCertificate()}
+    set {_uniqueStorage()._webCertificate = newValue}
+  }
+  /// Returns true if `webCertificate` has been explicitly set.
+  var hasWebCertificate: Bool {_storage._webCertificate != nil}
+  /// Clears the value of `webCertificate`. Subsequent reads from it will return its default value.
+  mutating func clearWebCertificate() {_uniqueStorage()._webCertificate = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -7443,6 +7567,120 @@ nonisolated extension WireReplaceAuthority: SwiftProtobuf.Message, SwiftProtobuf
   }
 }
 
+nonisolated extension WireWebCertificate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".WebCertificate"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}chain\0\u{3}private_key\0\u{1}names\0\u{3}expires_at_milliseconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.chain) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.privateKey) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.expiresAtMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.chain.isEmpty {
+      try visitor.visitSingularBytesField(value: self.chain, fieldNumber: 1)
+    }
+    if !self.privateKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.privateKey, fieldNumber: 2)
+    }
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 3)
+    }
+    if self.expiresAtMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.expiresAtMilliseconds, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireWebCertificate, rhs: WireWebCertificate) -> Bool {
+    if lhs.chain != rhs.chain {return false}
+    if lhs.privateKey != rhs.privateKey {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs.expiresAtMilliseconds != rhs.expiresAtMilliseconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSetCertificate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SetCertificate"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}certificate\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._certificate) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._certificate {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSetCertificate, rhs: WireSetCertificate) -> Bool {
+    if lhs._certificate != rhs._certificate {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAddresses: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Addresses"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}peer\0\u{1}query\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.peer) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.query) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.peer.isEmpty {
+      try visitor.visitSingularStringField(value: self.peer, fieldNumber: 1)
+    }
+    if !self.query.isEmpty {
+      try visitor.visitSingularStringField(value: self.query, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAddresses, rhs: WireAddresses) -> Bool {
+    if lhs.peer != rhs.peer {return false}
+    if lhs.query != rhs.query {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireCreatePool: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreatePool"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}name\0\u{1}authority\0\u{1}founder\0\u{1}credential\0")
@@ -7543,7 +7781,7 @@ nonisolated extension WireCreatePool: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{3}shared_paths\0\u{3}unshared_paths\0\u{3}corrects_time\0\u{4}T\u{1}released_paths\0\u{3}unreleased_paths\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{3}shared_paths\0\u{3}unshared_paths\0\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}released_paths\0\u{3}unreleased_paths\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7557,6 +7795,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.sharedPaths) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.unsharedPaths) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.correctsTime) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._voters) }()
       case 90: try { try decoder.decodeRepeatedStringField(value: &self.releasedPaths) }()
       case 91: try { try decoder.decodeRepeatedStringField(value: &self.unreleasedPaths) }()
       default: break
@@ -7587,6 +7826,9 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if self.correctsTime != false {
       try visitor.visitSingularBoolField(value: self.correctsTime, fieldNumber: 6)
     }
+    try { if let v = self._voters {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     if !self.releasedPaths.isEmpty {
       try visitor.visitRepeatedStringField(value: self.releasedPaths, fieldNumber: 90)
     }
@@ -7605,6 +7847,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.correctsTime != rhs.correctsTime {return false}
     if lhs.releasedPaths != rhs.releasedPaths {return false}
     if lhs.unreleasedPaths != rhs.unreleasedPaths {return false}
+    if lhs._voters != rhs._voters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7612,7 +7855,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Hello"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}boot\0\u{1}run\0\u{1}storage\0\u{3}format_version\0\u{3}agent_version\0\u{1}facts\0\u{2}\u{c}hardware\0\u{1}strays\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}boot\0\u{1}run\0\u{1}storage\0\u{3}format_version\0\u{3}agent_version\0\u{1}facts\0\u{2}\u{c}hardware\0\u{1}strays\0\u{1}addresses\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7630,6 +7873,7 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 8: try { try decoder.decodeSingularMessageField(value: &self._facts) }()
       case 20: try { try decoder.decodeSingularMessageField(value: &self._hardware) }()
       case 21: try { try decoder.decodeRepeatedMessageField(value: &self.strays) }()
+      case 22: try { try decoder.decodeSingularMessageField(value: &self._addresses) }()
       default: break
       }
     }
@@ -7670,6 +7914,9 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if !self.strays.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.strays, fieldNumber: 21)
     }
+    try { if let v = self._addresses {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7684,6 +7931,7 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs._facts != rhs._facts {return false}
     if lhs._hardware != rhs._hardware {return false}
     if lhs.strays != rhs.strays {return false}
+    if lhs._addresses != rhs._addresses {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11402,7 +11650,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{1}strays\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}image_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{4}\u{1f}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{1}strays\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}image_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11767,6 +12015,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
           self.kind = .createGroup(v)
         }
       }()
+      case 30: try {
+        var v: WireSetCertificate?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .setCertificate(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .setCertificate(v)
+        }
+      }()
       case 60: try {
         var v: WireAddRepository?
         var hadOneofValue = false
@@ -11984,6 +12245,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
     case .createGroup?: try {
       guard case .createGroup(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 29)
+    }()
+    case .setCertificate?: try {
+      guard case .setCertificate(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
     }()
     case .addRepository?: try {
       guard case .addRepository(let v)? = self.kind else { preconditionFailure() }
@@ -13675,7 +13940,7 @@ nonisolated extension WireProgressTold: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePeerHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerHello"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}server\0\u{1}channel\0\u{3}wire_version\0\u{1}generation\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}pool\0\u{1}server\0\u{1}channel\0\u{3}wire_version\0\u{1}generation\0\u{1}address\0\u{3}is_dismissal\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13688,6 +13953,8 @@ nonisolated extension WirePeerHello: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.channel) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.wireVersion) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isDismissal) }()
       default: break
       }
     }
@@ -13713,6 +13980,12 @@ nonisolated extension WirePeerHello: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.generation != 0 {
       try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 5)
     }
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 6)
+    }
+    if self.isDismissal != false {
+      try visitor.visitSingularBoolField(value: self.isDismissal, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -13722,6 +13995,8 @@ nonisolated extension WirePeerHello: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.channel != rhs.channel {return false}
     if lhs.wireVersion != rhs.wireVersion {return false}
     if lhs.generation != rhs.generation {return false}
+    if lhs.address != rhs.address {return false}
+    if lhs.isDismissal != rhs.isDismissal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16162,9 +16437,44 @@ nonisolated extension WireAccountState: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 }
 
+nonisolated extension WireBinnedSpace: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".BinnedSpace"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}until_milliseconds\0\u{1}mebibytes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.untilMilliseconds) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.untilMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.untilMilliseconds, fieldNumber: 1)
+    }
+    if self.mebibytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.mebibytes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireBinnedSpace, rhs: WireBinnedSpace) -> Bool {
+    if lhs.untilMilliseconds != rhs.untilMilliseconds {return false}
+    if lhs.mebibytes != rhs.mebibytes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireGroupState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".GroupState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}quota\0\u{3}changed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}quota\0\u{3}changed_at\0\u{1}bin\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16176,6 +16486,7 @@ nonisolated extension WireGroupState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._quota) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.bin) }()
       default: break
       }
     }
@@ -16198,6 +16509,9 @@ nonisolated extension WireGroupState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.changedAt != 0 {
       try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 4)
     }
+    if !self.bin.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.bin, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16206,6 +16520,7 @@ nonisolated extension WireGroupState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.name != rhs.name {return false}
     if lhs._quota != rhs._quota {return false}
     if lhs.changedAt != rhs.changedAt {return false}
+    if lhs.bin != rhs.bin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -17311,7 +17626,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}digest\0\u{2}\u{11}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}released_paths\0\u{4}\u{a}shared_paths\0\u{1}accounts\0\u{1}groups\0\u{c}\u{f}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}digest\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}released_paths\0\u{4}\u{a}shared_paths\0\u{1}accounts\0\u{1}groups\0\u{c}\u{f}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -17348,6 +17663,9 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _groups: [WireGroupState] = []
     var _releasedPaths: [String] = []
     var _storage: WireStorageState? = nil
+    var _lastAddress: UInt64 = 0
+    var _chosenVoters: [UInt64] = []
+    var _webCertificate: WireWebCertificate? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -17392,6 +17710,9 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
       _groups = source._groups
       _releasedPaths = source._releasedPaths
       _storage = source._storage
+      _lastAddress = source._lastAddress
+      _chosenVoters = source._chosenVoters
+      _webCertificate = source._webCertificate
     }
   }
 
@@ -17432,6 +17753,9 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._requests) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._keys) }()
         case 23: try { try decoder.decodeSingularFixed64Field(value: &_storage._digest) }()
+        case 24: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAddress) }()
+        case 25: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._chosenVoters) }()
+        case 26: try { try decoder.decodeSingularMessageField(value: &_storage._webCertificate) }()
         case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._rules) }()
         case 41: try { try decoder.decodeSingularInt64Field(value: &_storage._voterReplacementNanoseconds) }()
         case 42: try { try decoder.decodeSingularUInt64Field(value: &_storage._settingsChangedAt) }()
@@ -17522,6 +17846,15 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._digest != 0 {
         try visitor.visitSingularFixed64Field(value: _storage._digest, fieldNumber: 23)
       }
+      if _storage._lastAddress != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastAddress, fieldNumber: 24)
+      }
+      if !_storage._chosenVoters.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._chosenVoters, fieldNumber: 25)
+      }
+      try { if let v = _storage._webCertificate {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
+      } }()
       if !_storage._rules.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._rules, fieldNumber: 40)
       }
@@ -17601,6 +17934,9 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._groups != rhs_storage._groups {return false}
         if _storage._releasedPaths != rhs_storage._releasedPaths {return false}
         if _storage._storage != rhs_storage._storage {return false}
+        if _storage._lastAddress != rhs_storage._lastAddress {return false}
+        if _storage._chosenVoters != rhs_storage._chosenVoters {return false}
+        if _storage._webCertificate != rhs_storage._webCertificate {return false}
         return true
       }
       if !storagesAreEqual {return false}

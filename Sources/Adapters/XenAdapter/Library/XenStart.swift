@@ -1,3 +1,4 @@
+import Glibc
 import AgentPorts
 package import Logging
 
@@ -40,4 +41,11 @@ package struct XenStart: Sendable {
         default: nil
         }
     }
+}
+
+extension XenStart {
+    /// Makes libxl run each boot loader as the user of its domain, in an empty folder (XSA-443). Xen 4.17 has only this variable for that.
+    ///
+    /// - Precondition: no other thread reads the environment.
+    package static func restrictBootloaders() { setenv("LIBXL_BOOTLOADER_RESTRICT", "1", 1) }
 }

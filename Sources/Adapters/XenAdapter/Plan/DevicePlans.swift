@@ -85,12 +85,9 @@ package struct InterfacePlan: Hashable, Sendable {
     package var mtu: Int?
     package var isTrusted: Bool?
 
-    static func all(_ interfaces: [InterfaceConfiguration], uuid: UniqueIdentifier, keys: inout ConfigurationKeys) -> [InterfacePlan] {
-        var used = Set(interfaces.compactMap { $0.mac?.value })
-        return interfaces.enumerated().map { index, interface in
-            let mac = interface.mac?.value ?? StableMACAddress.value(of: (uuid.high, uuid.low), interface: index, avoiding: &used)
-            return InterfacePlan(interface, mac: mac, index: index, keys: &keys)
-        }
+    static func all(_ interfaces: [InterfaceConfiguration], keys: inout ConfigurationKeys) -> [InterfacePlan] {
+        // The pool gives each interface an address. For zeros, libxl would choose one.
+        interfaces.enumerated().map { InterfacePlan($1, mac: $1.mac?.value ?? 0, index: $0, keys: &keys) }
     }
 
     private init(_ interface: InterfaceConfiguration, mac: UInt64, index: Int, keys: inout ConfigurationKeys) {

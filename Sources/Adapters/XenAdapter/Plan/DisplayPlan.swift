@@ -27,6 +27,14 @@ package struct DisplayPlan: Hashable, Sendable {
 
     package init() {}
 
+    /// Whether only this server could reach the display.
+    var isLocal: Bool { listen.map { $0.isEmpty || $0.hasPrefix("127.") || $0.hasPrefix("localhost") } ?? true }
+
+    mutating func serve(at socket: String) {
+        // libxl passes an address with a colon to QEMU as it is.
+        if isLocal { (listen, number, findsUnused) = ("unix:\(socket)", nil, false) }
+    }
+
     /// The screens that a configuration describes.
     struct Screens {
         /// The screen described by the keys `vnc`, `vnclisten` and so on.

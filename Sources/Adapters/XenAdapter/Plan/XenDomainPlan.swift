@@ -52,7 +52,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         _ configuration: DomainConfiguration, name: String, uuid: UniqueIdentifier, requirements: MachineRequirements
     ) throws(XenRefusal) {
         try Self.refuseZeroBytes(in: configuration)
-        let settings = configuration.settings
+        var settings = configuration.settings
         let type = requirements.domainType
         var keys = ConfigurationKeys(configuration, type: type)
         self.name = name
@@ -64,16 +64,31 @@ package struct XenDomainPlan: Hashable, Sendable {
         boot = try BootPlan(settings, type: type, platform, keys: &keys)
         disks = DiskPlan.all(settings.disks, keys: &keys)
         deviceModel = DeviceModelPlan(type: type, platform, disks, keys: &keys)
-        interfaces = InterfacePlan.all(settings.interfaces, uuid: uuid, keys: &keys)
+        settings.writeOutAddresses(requirements.interfaces.map(\.address))
+        interfaces = InterfacePlan.all(settings.interfaces, keys: &keys)
         let screens = DisplayPlan.all(keys: &keys)
         displays = type == .hvm ? [] : screens.all
         hardware = type == .hvm ? HardwarePlan(settings, screens: screens, keys: &keys) : nil
+        if let display = hardware?.display ?? displays.first, display.isLocal, display.number != nil, display.vnc != false {
+            keys.warn(
+                keys.isSet("vncdisplay") ? "vncdisplay" : "vfb",
+                "The display number is ignored, because the display has no port. Open it with `ovm vm vnc`.")
+        }
         warnings = keys.finish()
     }
 
     /// Returns warnings about everything in a configuration that this adapter ignores, in the order of the text. If no domain can be built
     /// at all, the only warning has the reason.
     package static func warnings(for configuration: DomainConfiguration) -> [XenWarning] {
+        do throws(XenRefusal) {
+            return try XenDomainPlan(trying: configuration).warnings
+        } catch {
+            return [XenWarning(key: "name", line: 1, column: 1, sentence: "The virtual machine cannot start. \(error.message)")]
+        }
+    }
+
+    /// Plans a domain with the values of a configuration alone.
+    init(trying configuration: DomainConfiguration) throws(XenRefusal) {
         let settings = configuration.settings
         let type: PoolModel.DomainType =
             switch settings.domainType {
@@ -84,13 +99,14 @@ package struct XenDomainPlan: Hashable, Sendable {
         let requirements = MachineRequirements(
             domainType: type, memory: Mebibytes(settings.memoryMebibytes), virtualCPUs: settings.virtualCPUs,
             maximumMemory: Mebibytes(settings.maximumMemoryMebibytes), maximumVirtualCPUs: settings.maximumVirtualCPUs)
-        do throws(XenRefusal) {
-            return try XenDomainPlan(
-                configuration, name: settings.name, uuid: UniqueIdentifier(high: 0, low: 0), requirements: requirements
-            ).warnings
-        } catch {
-            return [XenWarning(key: "name", line: 1, column: 1, sentence: "The virtual machine cannot start. \(error.message)")]
-        }
+        try self.init(configuration, name: settings.name, uuid: UniqueIdentifier(high: 0, low: 0), requirements: requirements)
+    }
+
+    /// Serves the display at a Unix socket, unless an administrator has given it an address on the network.
+    package mutating func serveDisplay(at socket: String) {
+        hardware?.display.serve(at: socket)
+        // libxl serves only the first screen.
+        if !displays.isEmpty { displays[0].serve(at: socket) }
     }
 
     /// Rejects zero bytes. A C string ends at its first zero byte, so the rest of the text would be lost silently.

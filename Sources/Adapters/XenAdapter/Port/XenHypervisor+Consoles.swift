@@ -59,8 +59,9 @@ extension XenHypervisor: ConsolePort {
     }
 
     /// Returns the address of the domain's VNC server, which runs on this server.
-    private func display(of domain: UInt32, _ context: XenContext) throws(XenFailure) -> DisplayAddress? {
-        try requireOwnership(of: domain, "show the display", context)
+    private func display(of domain: UInt32, _ context: XenContext) throws(XenFailure) -> DisplayPlace? {
+        let socket = DisplaySocket(of: try requireOwnership(of: domain, "show the display", context))
+        if socket.exists { return .socket(socket.path) }
         let store = try XenStore(library)
         let folder = "/local/domain/\(domain)/console"
         guard let permissions = store.permissions("\(folder)/vnc-port"), OwnershipRecord.isOurs(permissions),
@@ -69,22 +70,30 @@ extension XenHypervisor: ConsolePort {
         // Reject a node that the guest can write. Such a guest could redirect a viewer to any address that this server can reach.
         if let permissions = store.permissions("\(folder)/vnc-listen"), !OwnershipRecord.isOurs(permissions) { return nil }
         let listen = store.bytes("\(folder)/vnc-listen", longest: 64).map { String(decoding: $0, as: UTF8.self) }
-        return DisplayAddress(listen: listen, port: port)
+        return DisplayAddress(listen: listen, port: port).map { .network($0) }
     }
 
-    private static func connect(to address: DisplayAddress) async throws(ConsoleFailure) -> any ConsoleStream {
+    private static func connect(to place: DisplayPlace) async throws(ConsoleFailure) -> any ConsoleStream {
         do {
-            return try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                .connectTimeout(.seconds(5))
-                .channelOption(.socketOption(.tcp_nodelay), value: 1)
-                .connect(host: address.host, port: address.port) { channel in
-                    channel.eventLoop.makeCompletedFuture { try ChannelConsoleStream(on: channel, lostCause: nil) }
+            let address =
+                switch place {
+                case .socket(let path): try SocketAddress(unixDomainSocketPath: path)
+                case .network(let address): try SocketAddress(ipAddress: address.host, port: address.port)
                 }
+            // NIO sets TCP_NODELAY by itself.
+            return try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(5)).connect(to: address)
+            { channel in
+                channel.eventLoop.makeCompletedFuture { try ChannelConsoleStream(on: channel, lostCause: nil) }
+            }
         } catch {
-            throw .lost(
-                cause: "The virtual machine's VNC display does not answer (address \(address.host), port \(address.port)).")
+            throw .lost(cause: "The virtual machine's VNC display does not answer.")
         }
     }
+}
+
+private enum DisplayPlace: Sendable {
+    case socket(String)
+    case network(DisplayAddress)
 }
 
 /// The address at which this server reaches a VNC server.

@@ -25,7 +25,10 @@ extension XenHypervisor {
             try changeDevice(domain, change, ReleasedStorage(releasedPaths), operation.words, context)
         case .destroy(let domain):
             try context.require(libxl.libxl_domain_destroy(context.handle, domain, nil), operation.words)
-            if let uuid { try XenStore(library).remove(OwnershipRecord.buildingPath(of: uuid)) }
+            if let uuid {
+                DisplaySocket(of: uuid).remove()
+                try XenStore(library).remove(OwnershipRecord.buildingPath(of: uuid))
+            }
         case .suspend(let domain, let image): try suspend(domain, to: image, operation.words, context)
         case .unsuspend(let domain): try unsuspend(domain, operation.words, context)
         case .removeImage(let image):
@@ -98,9 +101,11 @@ extension XenHypervisor {
     func create(_ specification: DomainSpecification, from stream: Int32? = nil, _ context: XenContext) throws(XenFailure) {
         let what = DomainOperation.createPaused(specification).words
         let configuration: LibxlDomainConfiguration
-        let plan: XenDomainPlan
+        var plan: XenDomainPlan
+        let socket = DisplaySocket(of: specification.uuid)
         do throws(XenRefusal) {
             plan = try XenDomainPlan(specification)
+            plan.serveDisplay(at: socket.path)
             try ReleasedStorage(specification.releasedPaths).check(plan.disks)
             // A guest that resumes or migrates has its kernel in its memory.
             if stream == nil, specification.image == nil { try GrubImage.require(plan.boot.kernel) }
@@ -115,6 +120,7 @@ extension XenHypervisor {
         // libxl will refuse a name that another domain has. The log of that domain must not change its owner.
         if try !list(context).contains(where: { $0.name == specification.name.text && $0.state != .dying }) {
             ConsoleLogFolder().claim(specification.name, for: specification.ownership)
+            do throws(FileFailure) { try socket.prepare() } catch { throw XenFailure(what, reason: error.reason) }
         }
         let store = try XenStore(library)
         let building = OwnershipRecord.buildingPath(of: specification.uuid)

@@ -19,7 +19,7 @@ package struct EditedConfiguration: Hashable, Sendable {
     /// The canonical text.
     package let text: String
     package let settings: DomainSettings
-    /// The virtual device of the disk, or the MAC address of the interface.
+    /// The virtual device of the disk, or the MAC address of the interface. It is `new` if the pool has yet to give out that address.
     package let device: String
     /// The changed element in canonical form. For a removed device, the element before the change.
     package let element: String
@@ -75,8 +75,8 @@ extension DomainConfiguration {
     /// Comments are lost, as in every canonical text. If the interfaces change, the MAC address and the number of each interface are
     /// written out. Otherwise both would change with the interface's position in the list.
     ///
-    /// - Parameter uuid: the domain's UUID. MAC addresses that the configuration leaves out are hashes of it.
-    package func edited(by edit: DeviceEdit, uuid: (high: UInt64, low: UInt64)) throws(DeviceEditRefusal) -> EditedConfiguration {
+    /// - Parameter addresses: the MAC addresses that the pool keeps for the present interfaces, by position.
+    package func edited(by edit: DeviceEdit, addresses: [UInt64?]) throws(DeviceEditRefusal) -> EditedConfiguration {
         var settings = settings
         let device: String
         let element: String
@@ -85,8 +85,8 @@ extension DomainConfiguration {
         case .detachDisk(let name): (device, element) = try settings.detachDisk(name)
         case .insertMedium(let target, let drive): (device, element) = try settings.changeMedium(of: drive, to: target)
         case .ejectMedium(let drive): (device, element) = try settings.changeMedium(of: drive, to: "")
-        case .attachInterface(let text): (device, element) = try settings.attachInterface(text, uuid)
-        case .detachInterface(let name): (device, element) = try settings.detachInterface(name, uuid)
+        case .attachInterface(let text): (device, element) = try settings.attachInterface(text, addresses)
+        case .detachInterface(let name): (device, element) = try settings.detachInterface(name, addresses)
         }
         let text = settings.canonicalText()
         try Self.prove(text, settings)
@@ -157,13 +157,13 @@ extension DomainSettings {
     }
 
     fileprivate mutating func attachInterface(
-        _ text: String, _ uuid: (high: UInt64, low: UInt64)
+        _ text: String, _ addresses: [UInt64?]
     ) throws(DeviceEditRefusal) -> (device: String, element: String) {
         let added: InterfaceConfiguration
         do throws(DomainConfigurationError) { added = try DeviceElement.interface(text) } catch {
             throw DeviceEditRefusal(error)
         }
-        writeOutIdentities(uuid)
+        writeOutIdentities(addresses)
         if let given = added.mac, interfaces.contains(where: { $0.mac == given }) {
             throw DeviceEditRefusal(
                 kind: .taken, cause: "An interface with the MAC address \(given) already exists.",
@@ -177,15 +177,14 @@ extension DomainSettings {
         interfaces.append(added)
         // An existing interface keeps its number, because the guest identifies the interface by it.
         if added.deviceID == nil { interfaces[interfaces.count - 1].deviceID = next }
-        writeOutIdentities(uuid)
         let interface = interfaces[interfaces.count - 1]
-        return (interface.mac?.description ?? "", interface.canonicalText)
+        return (interface.mac?.description ?? "new", interface.canonicalText)
     }
 
     fileprivate mutating func detachInterface(
-        _ name: String, _ uuid: (high: UInt64, low: UInt64)
+        _ name: String, _ addresses: [UInt64?]
     ) throws(DeviceEditRefusal) -> (device: String, element: String) {
-        writeOutIdentities(uuid)
+        writeOutIdentities(addresses)
         let address = MACAddress(name)
         // A MAC address without separators would also be a number, but no list is that long.
         let place = name.utf8.count < 6 ? Int(name) : nil
@@ -198,24 +197,24 @@ extension DomainSettings {
 
     /// Writes out the MAC address and the number of each interface. Without this, both depend on the position in the list, which changes
     /// with the list. The guest must find the same values when another server builds a domain from the text.
-    private mutating func writeOutIdentities(_ uuid: (high: UInt64, low: UInt64)) {
-        writeOutAddresses(uuid)
+    private mutating func writeOutIdentities(_ addresses: [UInt64?]) {
+        writeOutAddresses(addresses)
         for index in interfaces.indices where interfaces[index].deviceID == nil { interfaces[index].deviceID = index }
     }
 
-    /// Writes out the MAC address of each interface that has none in the text.
-    package mutating func writeOutAddresses(_ uuid: (high: UInt64, low: UInt64)) {
-        var used = Set(interfaces.compactMap { $0.mac?.value })
-        for index in interfaces.indices where interfaces[index].mac == nil {
-            interfaces[index].mac = MACAddress(value: StableMACAddress.value(of: uuid, interface: index, avoiding: &used))
+    /// Writes out the MAC address of each interface that has none in the text. `addresses` has those of the pool, by position.
+    package mutating func writeOutAddresses(_ addresses: [UInt64?]) {
+        let used = Set(interfaces.compactMap { $0.mac?.value })
+        for (index, address) in zip(interfaces.indices, addresses) where interfaces[index].mac == nil {
+            interfaces[index].mac = address.flatMap { used.contains($0) ? nil : MACAddress(value: $0) }
         }
     }
 
     /// Returns the devices with their elements in canonical form. A disk is identified by its virtual device, an interface by its MAC
     /// address.
-    package func devices(_ uuid: (high: UInt64, low: UInt64)) -> [(device: String, element: String)] {
+    package func devices(_ addresses: [UInt64?]) -> [(device: String, element: String)] {
         var settings = self
-        settings.writeOutAddresses(uuid)
+        settings.writeOutAddresses(addresses)
         return settings.disks.map { ($0.virtualDevice, $0.canonicalText(for: .pool)) }
             + settings.interfaces.map { ($0.mac?.description ?? "", $0.canonicalText) }
     }

@@ -17,6 +17,8 @@ package struct KeptValues: Hashable, Sendable {
     package let maximumMemoryMebibytes: Int
     package let virtualCPUs: Int
     package let maximumVirtualCPUs: Int
+    /// The MAC addresses of the interfaces, by position.
+    package var addresses: [UInt64?] = []
 
     package init(uuid: String?, memoryMebibytes: Int, maximumMemoryMebibytes: Int, virtualCPUs: Int, maximumVirtualCPUs: Int) {
         self.uuid = uuid
@@ -41,7 +43,7 @@ extension DomainConfigurationText {
     }
 
     /// Returns the text with the values that the pool keeps beside it. A machine that is created from this text is the same one for its
-    /// guest: the UUID stays, and with it every MAC address that the pool has generated.
+    /// guest: the UUID and the MAC addresses stay.
     ///
     /// - Throws: the first mistake in `text`.
     package static func present(_ text: String, with kept: KeptValues) throws(DomainConfigurationError) -> String {
@@ -62,6 +64,11 @@ extension DomainConfigurationText {
             // Without its key, the maximum is the value at the start.
             let isNeeded = given.contains(maximumKey) ? formerMaximum != maximum : maximum != value
             if isNeeded { edits.append(ValueEdit(maximumKey, .number(maximum))) }
+        }
+        var complete = settings
+        complete.writeOutAddresses(kept.addresses)
+        if complete.interfaces != settings.interfaces {
+            edits.append(ValueEdit("vif", .list(complete.interfaces.map { .text($0.canonicalText) })))
         }
         return edits.isEmpty ? text : try AssignmentEditor(text).applying(edits)
     }

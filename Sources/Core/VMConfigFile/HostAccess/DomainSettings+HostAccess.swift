@@ -24,10 +24,10 @@ extension DomainSettings {
         }.map { (offset: $0.offset, element: $0.element) }
     }
 
-    /// The same for one device: the disk with this virtual device, or the interface with this MAC address.
+    /// The same for one device: the disk with this virtual device, or the interface with this MAC address. `new` is one without.
     package func hostSettings(ofDevice device: String) -> [String] {
         let disks = disks.filter { $0.virtualDevice == device }.compactMap(\.hostAccess)
-        return disks + interfaces.filter { $0.mac?.description == device }.compactMap { $0.hostAccess(device) }
+        return disks + interfaces.filter { ($0.mac?.description ?? "new") == device }.compactMap { $0.hostAccess(device) }
     }
 
     private func bootAccess(addedTo former: DomainSettings?) -> [String] {

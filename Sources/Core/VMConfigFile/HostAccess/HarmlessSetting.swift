@@ -89,12 +89,11 @@ enum HarmlessSetting {
         (1...3).contains(text.utf8.count) && text.utf8.allSatisfy(TextScanner.isDigit)
     }
 
-    /// Whether this is an IPv4 address, alone or with a display. QEMU reads further options after a comma, and `unix:` makes a file.
+    /// Whether this is the loopback address, alone or with a display. The display is then reached only through the pool.
     private static func isListener(_ text: String) -> Bool {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         guard let address = parts.first, parts.count <= 2, parts.count == 1 || isDisplay(parts[1]) else { return false }
-        let bytes = address.split(separator: ".", omittingEmptySubsequences: false)
-        return bytes.count == 4 && bytes.allSatisfy { isDisplay($0) }
+        return address == "127.0.0.1"
     }
 
     /// Whether each value of a `cpuid` text removes features or keeps them, in the form of xm (`1:edx=xx0x`) or of libxl (`host,tm=0`).

@@ -11,6 +11,7 @@ extension AgentConfiguration {
     /// The core's settings, with this server's own timing if agent.json has one.
     var agentSettings: AgentSettings {
         var settings = AgentSettings()
+        settings.addresses = announcedAddresses
         if let timing {
             settings.raft.heartbeatInterval = .milliseconds(timing.heartbeatMilliseconds)
             settings.raft.electionTimeoutLeast = .milliseconds(timing.electionMilliseconds)
@@ -24,6 +25,12 @@ extension AgentConfiguration {
         return settings
     }
 
+    /// The addresses that the agent announces. Nil if it listens on all of its addresses, because nobody can connect to such an address.
+    var announcedAddresses: ServerAddresses? {
+        [peerAddress, queryAddress].contains { NetworkAddress($0)?.isWildcard ?? true }
+            ? nil : ServerAddresses(peer: peerAddress, query: queryAddress)
+    }
+
     /// The servers that the agent connects to at first. The names and keys were checked when agent.json was read.
     var peerDescriptions: [PeerDescription] {
         initialPeers.compactMap { peer in
@@ -35,6 +42,8 @@ extension AgentConfiguration {
 }
 
 extension NetworkAddress {
+    var isWildcard: Bool { host == "0.0.0.0" || host == "::" }
+
     /// Reads an address of agent.json.
     ///
     /// - Throws: `AgentHalt`, because the agent cannot start without it.

@@ -33,7 +33,8 @@ struct AgentProcess {
     let pages: (any PageSource)?
     private let log = Logger(label: "ovm.agent")
     private let store = MetricStore(
-        SQLitePoolStorage.countedMetrics + PeerNetwork.countedMetrics + MeasuredHypervisor.countedMetrics + PoolAPI.countedMetrics)
+        SQLitePoolStorage.countedMetrics + PeerNetwork.countedMetrics + MeasuredHypervisor.countedMetrics + PoolAPI.countedMetrics
+            + LoopWatch.countedMetrics)
 
     init(directory: DataDirectory, pages: (any PageSource)?) {
         self.directory = directory
@@ -50,8 +51,11 @@ struct AgentProcess {
         defer { withExtendedLifetime(lock) {} }
         directory.endJoining()
         let storage = try SQLitePoolStorage(path: directory.databaseFile, coding: WireEntryCoding(), factory: store)
-        // The agent, its peers and its clients share one loop, so that a write wakes only one other thread: that of the disk.
-        let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        // The agent and its peers have this loop to themselves. Clients use other threads, so that they cannot delay a heartbeat.
+        let watch = LoopWatch(store)
+        let loops = MultiThreadedEventLoopGroup(numberOfThreads: 1, metricsDelegate: watch)
+        loops.next().execute { ProcessSettings.preferThisThread() }
+        watch.watch(loops.next())
         let runs = RunCounter(of: directory)
         do {
             // This comes after the storage was opened, because the mark of a failed disk has a different remedy.
@@ -121,8 +125,10 @@ struct AgentProcess {
                 usage: { () async throws(HypervisorError) in try await hypervisor.usage() }, history: history,
                 members: MemberQueries(pool: configuration.pool, directory: directory)),
             review: .ofAllHypervisors, consoles: consoles, volumes: volumes,
-            signOn: IdentityProvider(file: directory.signOnFile, clock: SystemClock(), group: loops, log: Logger(label: "ovm.sso")),
-            pages: pages, loops: loops, agentExecutor: loop.executor)
+            signOn: IdentityProvider(
+                file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
+                log: Logger(label: "ovm.sso")),
+            pages: pages)
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)
         log.info("The agent has started as server \(configuration.name) (\(configuration.server)) of pool \"\(configuration.poolName)\".")
         do {
@@ -211,6 +217,10 @@ struct AgentProcess {
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server), host: address.host,
             port: address.port, tls: certificates.peer, servers: certificates.servers)
         settings.generation = configuration.poolGeneration
+        settings.announcedAddress = configuration.announcedAddresses?.peer ?? ""
+        for (name, address) in configuration.movedPeers ?? [:] {
+            if let name = ServerName(name) { settings.addressHints[name] = address }
+        }
         return PeerNetwork(configuration: settings, eventLoop: eventLoop, log: Logger(label: "ovm.peers"), factory: store)
     }
 

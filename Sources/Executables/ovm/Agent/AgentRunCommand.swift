@@ -1,3 +1,4 @@
+import XenAdapter
 import AgentRuntime
 import ArgumentParser
 import Glibc
@@ -44,6 +45,7 @@ struct AgentRunCommand: AsyncParsableCommand {
     func run() async throws {
         ProcessSettings.disableCoreDumps()
         ProcessSettings.raiseFileLimit()
+        XenStart.restrictBootloaders()
         guard let level = Logger.Level(rawValue: logLevel) else {
             throw ValidationError("There is no log level \"\(logLevel)\". Use trace, debug, info, notice, warning, error or critical.")
         }

@@ -5,7 +5,7 @@ import XenAdapter
 
 extension HypervisorReview {
     /// Reviews configurations for each hypervisor that this program supports. The simulated one accepts everything, so it has no warnings.
-    static let ofAllHypervisors = HypervisorReview { configuration, hypervisor in
+    static let ofAllHypervisors = HypervisorReview(rootReaders: XenDomainPlan.rootReaders(of:)) { configuration, hypervisor in
         hypervisor == HypervisorKind.simulated.rawValue ? [] : configuration.xenWarnings
     }
 }

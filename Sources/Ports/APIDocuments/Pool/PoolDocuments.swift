@@ -77,6 +77,8 @@ package struct PoolSettingsDocument: Codable, Hashable, Sendable {
     package var overcommitRatio: Int
     /// The greatest number of servers that vote.
     package var voterLimit: Int
+    /// The names of the voters that an administrator has chosen; absent if the pool chooses them.
+    package var voters: [String]?
     /// The time without contact, in seconds, after which a voter is replaced by a server that is up to date.
     package var voterReplacementSeconds: Int64
     /// Devices and folders whose files accounts without the role administrator may use as disks; absent if there are none.
@@ -156,6 +158,8 @@ package struct ChangeSettingsRequest: Codable, Hashable, Sendable {
     package var overcommitRatio: Int?
     /// The greatest number of servers that vote: 1, 3, 5 or 7.
     package var voterLimit: Int?
+    /// The names of the servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them.
+    package var voters: [String]?
     /// The time without contact after which a voter is replaced by a server that is up to date: 10 to 2,592,000 (30 days) seconds.
     package var voterReplacementSeconds: Int64?
     /// Absolute paths of devices and folders whose files users may use as disks.

@@ -8,6 +8,8 @@ package struct ServerDocument: Codable, Hashable, Sendable {
     /// `stopped` (the agent was stopped in good order), or `joining` (the agent has not opened its first session yet).
     package var status: String
     package var isMaster: Bool
+    /// Whether the server votes in the election of the master. Absent in former states.
+    package var isVoter: Bool?
     package var isReachable: Bool
     package var inMaintenance: Bool
     /// The server's `HOST:PORT` on the peer network.

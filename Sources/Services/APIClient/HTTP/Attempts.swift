@@ -61,6 +61,10 @@ struct Attempts {
             pause = Self.retryAfter(response.headers)
             return nil
         default:
+            // Such a refusal comes before the pool looks up the key of the request. So it says nothing about an earlier attempt.
+            if let doubt, !isReading, problem.refusal == nil || problem.status == 403 || problem.status == 429 {
+                throw .outcomeUnknown(cause: doubt)
+            }
             throw .problem(problem)
         }
     }

@@ -5,7 +5,7 @@ import NIOHTTP1
 package struct OlderState: Hashable, Sendable {
     /// The server's name, or its address if the name is unknown.
     package let server: String
-    /// The greatest possible age; nil if it is unknown.
+    /// The greatest possible age. Nil if the server has found no master since its start.
     package let age: Duration?
 
     package init(server: String, age: Duration?) {
@@ -15,7 +15,8 @@ package struct OlderState: Hashable, Sendable {
 
     /// One line for the user.
     package var sentence: String {
-        let told = age.map { " and is \(Self.text(of: $0)) old." } ?? " and may be out of date."
+        let told =
+            age.map { " and is \(Self.text(of: $0)) old." } ?? ". It may be out of date, and may show changes that were never confirmed."
         return "No Server Pool Master can be reached. This output comes from server \(server)\(told)"
     }
 

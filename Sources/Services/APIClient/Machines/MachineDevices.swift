@@ -45,14 +45,14 @@ package struct MachineDevices: Hashable, Sendable {
     /// Reads the vm.cfg of a virtual machine. Returns nil if it is missing, or if it was accepted by a newer version and cannot be read
     /// here.
     package init?(of machine: MachineDocument) {
-        guard let configuration = machine.configuration, let uuid = Self.words(ofUUID: machine.uuid) else { return nil }
-        var settings: DomainSettings
+        guard let configuration = machine.configuration else { return nil }
+        let settings: DomainSettings
         do throws(DomainConfigurationError) {
             settings = try DomainConfigurationText.parse(configuration, file: "vm.cfg").settings
         } catch {
             return nil
         }
-        settings.writeOutAddresses(uuid)
+
         freeDisk = settings.freeDisk
         bootOrder = settings.boot
         description = settings.oracle.summary
@@ -61,7 +61,7 @@ package struct MachineDevices: Hashable, Sendable {
             let target = disk.target.isEmpty ? "empty" : disk.hostPath ?? disk.target
             return "\(disk.virtualDevice) \(target)\(disk.isCDROM ? ", a CD drive" : "")"
         }
-        elements = zip(settings.disks, settings.devices(uuid)).map { disk, described in
+        elements = zip(settings.disks, settings.devices([])).map { disk, described in
             Element(device: disk.virtualDevice, path: disk.hostPath, isCDROM: disk.isCDROM, text: described.element)
         }
         let needs = machine.requirements.interfaces
@@ -83,11 +83,4 @@ package struct MachineDevices: Hashable, Sendable {
         return "\(sentence) The machine now has these \(kind.rawValue):" + lines.map { "\n  " + TextTable.printable($0) }.joined()
     }
 
-    private static func words(ofUUID text: String) -> (high: UInt64, low: UInt64)? {
-        let digits = text.filter { $0 != "-" }
-        guard digits.count == 32, let high = UInt64(digits.prefix(16), radix: 16), let low = UInt64(digits.suffix(16), radix: 16) else {
-            return nil
-        }
-        return (high, low)
-    }
 }

@@ -29,6 +29,17 @@ extension PoolClient {
         return try Self.decodeWritten(PoolSettingsDocument.self, from: response)
     }
 
+    /// The organisation's certificate for the query port.
+    package func certificate() async throws(ClientError) -> WebCertificateDocument {
+        try await read(WebCertificateDocument.self, "/v1/pool/certificate")
+    }
+
+    /// Sets the organisation's certificate. Nil removes it.
+    package func setCertificate(_ request: SetCertificateRequest?) async throws(ClientError) -> WebCertificateDocument {
+        guard let request else { return try await write(WebCertificateDocument.self, .DELETE, "/v1/pool/certificate") }
+        return try await write(WebCertificateDocument.self, .PUT, "/v1/pool/certificate", request)
+    }
+
     /// The certificate of the pool's authority.
     package func authority() async throws(ClientError) -> AuthorityDocument {
         try await read(AuthorityDocument.self, "/v1/pool/authority")

@@ -24,11 +24,17 @@ package enum PoolText {
     package static func properties(of settings: PoolSettingsDocument) -> PropertyList {
         var list = PropertyList()
         list.add("CPU overcommit", "\(QuantityText.count(settings.overcommitRatio, "virtual CPU")) per physical CPU")
+        list.add("chosen voters", settings.voters?.joined(separator: ", "))
         list.add("voter limit", "at most \(QuantityText.count(settings.voterLimit, "server"))")
         list.add("voter replacement", "after \(QuantityText.duration(seconds: settings.voterReplacementSeconds)) without contact")
         list.add("user disk paths", userDiskPaths(of: settings))
         list.add("last change", settings.changedAt == 0 ? "never" : "index \(settings.changedAt)")
         return list
+    }
+
+    package static func sentence(of certificate: WebCertificateDocument) -> String {
+        guard let end = certificate.expiresAt else { return "The pool has no certificate of the organisation. Servers show their own." }
+        return "Servers show the certificate for \(certificate.names.joined(separator: ", ")). It is valid until \(QuantityText.time(end))."
     }
 
     private static func userDiskPaths(of settings: PoolSettingsDocument) -> [String] {

@@ -4,14 +4,16 @@ package import APIDocuments
 package enum ServerText {
     package static func table(of servers: [ServerDocument]) -> TextTable {
         var table = TextTable([
-            .init("NAME"), .init("STATUS", isStatus: true), .init("ROLES"), .init("MASTER"), .init("VMS", .right), .init("MEMORY", .right),
+            .init("NAME"), .init("STATUS", isStatus: true), .init("ROLES"), .init("MASTER"), .init("VOTES"), .init("VMS", .right),
+            .init("MEMORY", .right),
             .init("FREE", .right), .init("QUERY"), .init("VCPUS", .right, isWide: true), .init("FREE VCPUS", .right, isWide: true),
             .init("AGENT", isWide: true), .init("HYPERVISOR", isWide: true), .init("CPU", isWide: true), .init("PEERS", isWide: true),
             .init("ID", .right, isWide: true),
         ])
         for server in servers {
             table.add([
-                server.name, server.status, server.roles.joined(separator: ","), server.isMaster ? "yes" : "", String(server.machineCount),
+                server.name, server.status, server.roles.joined(separator: ","), server.isMaster ? "yes" : "",
+                server.isVoter == true ? "yes" : "", String(server.machineCount),
                 QuantityText.memory(mebibytes: server.capacity.memoryMiB), free(on: server),
                 server.queryAddress, String(server.capacity.virtualCPUs), String(server.free.virtualCPUs),
                 server.session?.agentVersion ?? "-", server.facts?.hypervisor ?? "-", server.facts?.processor?.model ?? "-",
@@ -25,6 +27,7 @@ package enum ServerText {
         var list = PropertyList()
         list.add("name", "\(server.name) (\(server.id))")
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
+        list.add("votes", server.isVoter.map { $0 ? "yes" : "no" })
         list.add("to do", server.obstacle)
         list.add("to do", (server.failedChecks ?? []).map { "\($0.cause) \($0.cure)" })
         if let time = server.facts?.slowWriteMilliseconds {

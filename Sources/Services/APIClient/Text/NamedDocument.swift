@@ -18,6 +18,8 @@ extension PoolSettingsDocument: NamedDocument {
     package var names: [String] { ["cpu-overcommit", "voter-limit", "voter-replacement"] }
 }
 
+extension WebCertificateDocument: NamedDocument {}
+
 extension AuthorityDocument: NamedDocument {
     package var names: [String] { [key] }
 }

@@ -19,6 +19,7 @@ actor EventStreamSeats {
         case kept(Ticket)
         /// The principal has reached its limit.
         case tooManyOfYours
+        case shareUsed
         case full
     }
 
@@ -41,11 +42,14 @@ actor EventStreamSeats {
     }
 
     /// Reserves a seat until the stream begins, at most for ``APILimits/eventStreamBeginning``.
-    func keep(for payer: Caller.Payer, at now: MonotonicInstant) -> Answer {
+    ///
+    /// - Parameter hasShare: whether the payer gets only a share of the seats.
+    func keep(for payer: Caller.Payer, hasShare: Bool = false, at now: MonotonicInstant) -> Answer {
         kept = kept.filter { $0.value > now }
         guard kept.count + taken.count < most else { return .full }
         let ofPayer = kept.keys.count { $0.payer == payer } + taken.count { $0.payer == payer }
         guard ofPayer < mostOfPrincipal else { return .tooManyOfYours }
+        guard !hasShare || Share.allows(1, own: ofPayer, used: kept.count + taken.count, limit: most) else { return .shareUsed }
         tickets += 1
         let ticket = Ticket(number: tickets, payer: payer)
         kept[ticket] = now + APILimits.eventStreamBeginning
@@ -71,9 +75,10 @@ extension PoolAPI {
         cure: String = "Close one of them, use another server, or try again later."
     ) async throws(APIRefusal) -> EventStreamSeats.Ticket {
         let cause: String
-        switch await seats.keep(for: caller.payer, at: clock.now().monotonic) {
+        switch await seats.keep(for: caller.payer, hasShare: caller.hasShares, at: clock.now().monotonic) {
         case .kept(let ticket): return ticket
         case .tooManyOfYours: cause = "You have reached your limit of \(seats.mostOfPrincipal) \(occupants) on this server."
+        case .shareUsed: cause = "You have used your share of the \(seats.most) \(occupants) on this server."
         case .full: cause = "This server has reached its limit of \(seats.most) \(occupants)."
         }
         var refusal = APIRefusal(.tooMany, cause: cause, cure: cure)

@@ -50,8 +50,14 @@ package enum APILimits {
     /// many.
     package static let requestsPerSecond = 1_000
     package static let requestBurst = 2 * requestsPerSecond
-    /// The bytes of the body of a request that is answered on the event loop.
-    static let quickBodyBytes = 16_384
+    /// The changes of an account below the role manager, without those of tags: per second in the long run, and in a burst. A large change
+    /// counts as one more for each `changeCostBytes`.
+    static let changesPerSecond = 10
+    static let changeBurst = 500
+    static let changeCostBytes = 4_096
+    /// The time after a refused write in which the writes of such an account are tried on a copy of the state first.
+    static let rehearsalTime = Duration.seconds(60)
+
     /// The requests of one address without a known credential: per second in the long run, and in a burst.
     package static let failuresPerSecond = 10
     package static let failureBurst = 100

@@ -1,5 +1,4 @@
 package import AgentPorts
-package import EventLoops
 import HummingbirdCore
 package import Logging
 package import NIOCore
@@ -39,35 +38,31 @@ package struct APIListenerConfiguration: Sendable {
     }
 }
 
-/// The query port: an HTTPS server that runs on each member.
+/// The query port: an HTTPS server that runs on each member. It never uses the agent's event loop.
 package struct APIListener: Sendable {
     private let configuration: APIListenerConfiguration
     private let service: PoolAPI
     private let logger: Logger
-    private let loops: (any EventLoopGroup)?
+
     private let ports: AsyncStream<Int>
     private let portKnown: AsyncStream<Int>.Continuation
 
-    /// - Parameters:
-    ///   - audit: gets a line for each change, opened console and wrong credential.
-    ///   - loops: the event loops for connections. If they include the agent's own loop, quick requests need no other thread.
-    ///   - agentExecutor: runs the agent.
+    /// - Parameter audit: gets a line for each change, refusal, opened console and wrong credential.
     package init(
         configuration: APIListenerConfiguration, gateway: any PoolGateway, archive: any PoolArchive, clock: any ClockPort, logger: Logger,
         audit: Logger? = nil, monitoring: APIMonitoring = .none, review: HypervisorReview = .none,
         consoles: (any ConsoleGateway)? = nil, volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(),
-        pages: (any PageSource)? = nil, loops: (any EventLoopGroup)? = nil, agentExecutor: LoopExecutor? = nil
+        pages: (any PageSource)? = nil
     ) {
         self.configuration = configuration
         service = PoolAPI(
             gateway: gateway, archive: archive, issuer: configuration.issuer, clock: clock,
             requestsPerSecond: configuration.requestsPerSecond, monitoring: monitoring, review: review, consoles: consoles,
-            generation: configuration.generation, audit: audit, volumes: volumes, signOn: signOn, pages: pages,
-            agentExecutor: agentExecutor)
+            generation: configuration.generation, audit: audit, volumes: volumes, signOn: signOn, pages: pages)
         var filtered = logger
         filtered.handler = CancellationLogFilter(logger.handler)
         self.logger = filtered
-        self.loops = loops
+
         (ports, portKnown) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))
     }
 
@@ -92,7 +87,7 @@ package struct APIListener: Sendable {
                 availableConnectionsDelegate: MaximumAvailableConnections(2 * APILimits.connections, logger: logger)),
             onServerRunning: { channel in
                 if let port = channel.localAddress?.port { portKnown.yield(port) }
-            }, eventLoopGroup: loops ?? MultiThreadedEventLoopGroup.singleton, logger: logger)
+            }, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: logger)
         do {
             try await withThrowingDiscardingTaskGroup { group in
                 group.addTask { await service.audit.keepReporting() }

@@ -8,8 +8,8 @@ package struct APIReply: Sendable {
     /// The header fields in order.
     package var headers: [Header]
     package var content: Content
-    /// Whether the pool knows the credential of the request. The client does not receive this.
-    var isCallerKnown = false
+    /// The caller, if the pool knows the credential of the request. The client does not receive this.
+    var caller: Caller?
 
     /// One header field.
     package struct Header: Hashable, Sendable {

@@ -35,7 +35,7 @@ struct APIResponder: Sendable {
         }
         let path = request.head.path?.prefix { $0 != "?" } ?? ""
         Self.log(request.method.rawValue, String(path), reply.status, to: log)
-        if reply.isCallerKnown { channel.triggerUserOutboundEvent(ConnectionGuard.Phase.callerKnown, promise: nil) }
+        if let caller = reply.caller { channel.triggerUserOutboundEvent(ConnectionGuard.Phase.callerKnown(caller), promise: nil) }
         if case .console(let session) = reply.content {
             await WebSocketUpgrade.run(session, on: channel)
             // This response is not sent, because the connection is closed.
@@ -55,13 +55,13 @@ struct APIResponder: Sendable {
         return request.method == .head ? response.createHeadResponse() : response
     }
 
-    /// Logs a write. Refusals and new tasks have the level information. All others have the level debug, because the event history has
-    /// every change.
+    /// Logs a write. New objects and tasks have the level information. All others have the level debug, because the audit log has
+    /// them, within its limits.
     ///
     /// - Parameter path: has names but no secrets. The query and the body are not logged.
     static func log(_ method: String, _ path: String, _ status: Int, to log: Logger) {
         guard method != "GET", method != "HEAD" else { return }
-        log.log(level: status == 200 ? .debug : .info, "\(method) \(APIRefusal.shown(path)) \(status)")
+        log.log(level: status == 201 || status == 202 ? .info : .debug, "\(method) \(APIRefusal.shown(path)) \(status)")
     }
 
     private func translate(_ request: Request, _ channel: any Channel) async throws(APIRefusal) -> APIRequest {

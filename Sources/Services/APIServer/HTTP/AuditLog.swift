@@ -15,6 +15,8 @@ package final class AuditLog: Sendable {
     enum Source: Hashable, Sendable {
         /// An account that writes tags.
         case tagWriter(Principal)
+        /// An account whose requests are refused.
+        case refused(Principal)
         /// An address that sends wrong credentials.
         case stranger(ClientAddress)
         /// All further sources.
@@ -33,15 +35,6 @@ package final class AuditLog: Sendable {
             let isKnown = counts[source] != nil || counts.count < APILimits.auditSources
             counts[isKnown ? source : .others, default: 0] += 1
             return isKnown && counts[source, default: 0] <= APILimits.auditLines
-        }
-    }
-
-    /// Counts a record that is left out. Returns false if the record should be written, and then counts nothing.
-    func leavesOut(_ source: Source) -> Bool {
-        counts.withLockedValue { counts in
-            guard let count = counts[source], count >= APILimits.auditLines else { return false }
-            counts[source] = count + 1
-            return true
         }
     }
 
@@ -64,6 +57,7 @@ package final class AuditLog: Sendable {
         let lines = counted.map { source, count -> (what: String, field: String, value: String?, count: Int) in
             switch source {
             case .tagWriter(let writer): ("tag-changes-left-out", "account", writer.word, count - APILimits.auditLines)
+            case .refused(let caller): ("refusals-left-out", "account", caller.word, count - APILimits.auditLines)
             case .stranger(let address): ("refused-credentials-left-out", "address", address.description, count - APILimits.auditLines)
             case .others: ("others-left-out", "address", nil, count)
             }

@@ -87,15 +87,12 @@ final class ClientGates: Sendable {
         return taken.map { ConnectionSeat(number: $0.number, gates: self) }
     }
 
-    func change(_ body: (inout ConnectionSeats) -> Void) { counts.withLockedValue { body(&$0.seats) } }
+    func change<Value>(_ body: (inout ConnectionSeats) -> Value) -> Value { counts.withLockedValue { body(&$0.seats) } }
 
     /// Counts one request. Returns how long to wait if the request is over the limit, otherwise nil.
     func request(of payer: Caller.Payer, at now: MonotonicInstant) -> Duration? {
         counts.withLockedValue { $0.requests.take(payer, at: now) }
     }
-
-    /// Takes back the count of a request that will be counted again.
-    func giveBack(_ payer: Caller.Payer) { counts.withLockedValue { $0.requests.giveBack(payer) } }
 
     /// Counts a request of an unknown caller as `attempts` attempts. Returns how long to wait if there are too many, otherwise nil.
     func attempt(from address: ClientAddress, costing attempts: Int, at now: MonotonicInstant) -> Duration? {
@@ -114,6 +111,9 @@ extension Caller {
         case account(AccountID)
         case server(ServerID)
     }
+
+    /// Whether the caller gets only a share of what all callers use (`Share`).
+    var hasShares: Bool { role < .manager }
 
     var payer: Payer {
         switch self {

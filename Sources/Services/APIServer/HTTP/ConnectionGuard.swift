@@ -15,7 +15,7 @@ final class ConnectionGuard: ChannelDuplexHandler {
     enum Phase: Hashable, Sendable {
         case requestBegan
         /// The caller of a request is known.
-        case callerKnown
+        case callerKnown(Caller)
         /// The next part of a long body is read from the connection.
         case partExpected
         /// The part has arrived, and is being stored.
@@ -95,7 +95,7 @@ final class ConnectionGuard: ChannelDuplexHandler {
         }
         switch phase {
         case .requestBegan: requestBegan()
-        case .callerKnown: callerKnown()
+        case .callerKnown(let caller): if seat?.recognise(caller) == true { seat = nil }
         case .partExpected: expect(within: APILimits.uploadPartPatience)
         case .partArrived: deadline = nil
         case .requestEnded: requestEnded()
@@ -110,12 +110,6 @@ final class ConnectionGuard: ChannelDuplexHandler {
         hasHeadBegun = false
         deadline = nil
         seat?.setAnswering(true)
-    }
-
-    /// Called when the caller of a request is known. From then on, no new connection can replace this one.
-    func callerKnown() {
-        seat?.recognise()
-        seat = nil
     }
 
     func requestEnded() {

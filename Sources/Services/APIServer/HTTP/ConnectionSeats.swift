@@ -13,6 +13,8 @@ struct ConnectionSeats: Sendable {
         let address: ClientAddress
         let close: Closing
         var isStranger = true
+        /// Nil for an unknown caller, and for one without a limit.
+        var payer: Caller.Payer?
         var isAnswering = false
     }
 
@@ -61,11 +63,18 @@ struct ConnectionSeats: Sendable {
     /// Records whether a request of this connection is being answered.
     mutating func setAnswering(_ number: UInt64, _ isAnswering: Bool) { seats[number]?.isAnswering = isAnswering }
 
-    /// Records that a known caller uses this connection.
-    mutating func recognise(_ number: UInt64) {
-        guard seats[number]?.isStranger == true else { return }
+    /// Records that a known caller uses this connection. From then on, no new connection can replace it.
+    ///
+    /// - Parameter payer: an account that may have only its share of the seats. Its further connections stay replaceable.
+    /// - Returns: whether the seat is now the caller's.
+    mutating func recognise(_ number: UInt64, limiting payer: Caller.Payer?) -> Bool {
+        guard seats[number]?.isStranger == true else { return true }
+        let (used, limit) = (seats.count - strangers, APILimits.connections - APILimits.strangers)
+        guard payer == nil || Share.allows(1, own: seats.values.count { $0.payer == payer }, used: used, limit: limit) else { return false }
         seats[number]?.isStranger = false
+        seats[number]?.payer = payer
         strangers -= 1
+        return true
     }
 
     /// Returns the connection of an unknown caller that is replaced first.
@@ -84,5 +93,8 @@ struct ConnectionSeat: Sendable {
 
     func leave() { gates.change { $0.leave(number) } }
     func setAnswering(_ isAnswering: Bool) { gates.change { $0.setAnswering(number, isAnswering) } }
-    func recognise() { gates.change { $0.recognise(number) } }
+    @discardableResult
+    func recognise(_ caller: Caller? = nil) -> Bool {
+        gates.change { $0.recognise(number, limiting: caller.flatMap { $0.hasShares ? $0.payer : nil }) }
+    }
 }

@@ -27,9 +27,18 @@ extension PoolAPI {
             ])
     }
 
-    /// Whether the record of this change is left out. Then it is also counted.
-    func leavesOutRecord(of command: PoolCommand, by principal: Principal) -> Bool {
-        command.writesTag && audit.leavesOut(.tagWriter(principal))
+    /// Records that a known caller was denied something, or that a change was refused.
+    func recordRefusal(_ refusal: APIRefusal, of principal: Principal, _ request: APIRequest) {
+        let status = refusal.problem.status
+        guard status == 403 || status < 500 && request.method != "GET" && request.method != "HEAD", audit.admits(.refused(principal)) else {
+            return
+        }
+        audit.record(
+            "refused",
+            [
+                "account": principal.word, "address": request.host, "request": request.operation, "path": request.path,
+                "status": "\(status)", "refusal": refusal.problem.refusal,
+            ])
     }
 
     /// Records a change whose outcome this server never learned. The events show whether it was made.
@@ -80,7 +89,7 @@ extension PoolAPI {
 
 extension PoolCommand {
     /// Whether this is a change of a tag. Programs make very many.
-    fileprivate var writesTag: Bool {
+    var writesTag: Bool {
         switch self {
         case .machine(_, .putTag), .machine(_, .deleteTag): true
         default: false

@@ -13,8 +13,7 @@ final class Route: Sendable {
     let access: Access
     /// The valid query parameters. Any other name is refused, because it would be ignored.
     let query: [String]
-    /// Whether the request is answered on the agent's event loop. Then the whole operation must be fast.
-    let isQuick: Bool
+
     /// The only media type that the body may have. Web pages of other origins must not be able to send it.
     let mediaType: String
     let handler: Handler
@@ -44,7 +43,7 @@ final class Route: Sendable {
     }
 
     init(
-        _ method: String, _ pattern: String, _ operation: String, access: Access = .known, query: [String] = [], isQuick: Bool = false,
+        _ method: String, _ pattern: String, _ operation: String, access: Access = .known, query: [String] = [],
         mediaType: String = json, handler: @escaping Handler
     ) {
         self.method = method
@@ -52,7 +51,7 @@ final class Route: Sendable {
         self.operation = operation
         self.access = access
         self.query = query
-        self.isQuick = isQuick
+
         self.mediaType = mediaType
         self.handler = handler
         subject = APISubject.maker(for: pattern)

@@ -12,8 +12,6 @@ struct SecureHTTPChannel: ServerChildChannel {
     let http: HTTP1Channel
     let tls: CurrentTLSContext
     let gates: ClientGates
-    /// Answers quick requests without the HTTP library; nil if the library answers all requests.
-    var service: PoolAPI?
 
     /// The error for a connection over the limit, which was closed.
     struct ConnectionRefused: Error {}
@@ -32,8 +30,8 @@ struct SecureHTTPChannel: ServerChildChannel {
                 .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 2_048, maximum: 131_072))
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandlers([tls.context.makeHandler(.accepting), ConnectionGuard(seat)])
-        }.flatMap { http.setup(channel: channel, logger: logger) }.flatMapThrowing { value in
-            if let service { try Self.addQuickHandler(for: service, to: channel.pipeline.syncOperations, logger) }
+        }.flatMap { http.setup(channel: channel, logger: logger) }.map { value in
+
             // A server that ends discards connections that it has accepted but not served yet. NIO ends the process if the writer of an
             // open connection is released. So the connection keeps its own writer until it has closed.
             channel.closeFuture.whenComplete { _ in withExtendedLifetime(value) {} }
@@ -41,22 +39,11 @@ struct SecureHTTPChannel: ServerChildChannel {
         }
     }
 
-    /// Adds the handler between the HTTP decoder and the library's own handlers.
-    private static func addQuickHandler(
-        for service: PoolAPI, to pipeline: ChannelPipeline.SynchronousOperations, _ log: Logger
-    ) throws {
-        let decoder = try pipeline.handler(type: ByteToMessageHandler<HTTPRequestDecoder>.self)
-        let handler = QuickRequestHandler(
-            service, try pipeline.handler(type: ConnectionGuard.self),
-            encoder: try pipeline.context(handlerType: HTTPResponseEncoder.self), log: log)
-        try pipeline.addHandler(handler, position: .after(decoder))
-    }
-
     func handle(value: Value, logger: Logger) async { await http.handle(value: value, logger: logger) }
 
     private static var configuration: HTTP1Channel.Configuration {
         HTTP1Channel.Configuration(
-            // The guard closes idle connections, because the library does not see quick requests.
+            // The guard closes idle connections.
             idleTimeout: nil,
             httpDecoderConfiguration: HTTP1Channel.Configuration.DecoderConfiguration(
                 maxHeaderFieldSize: APILimits.headerBytes, maxHeaderListSize: APILimits.headerBytes,
@@ -73,6 +60,6 @@ extension SecureHTTPChannel {
                 try await responder.respond(to: request, writer, on: channel)
                 try await channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestEnded)
             }, configuration: Self.configuration)
-        self.init(http: http, tls: tls, gates: responder.service.gates, service: responder.service)
+        self.init(http: http, tls: tls, gates: responder.service.gates)
     }
 }

@@ -37,7 +37,7 @@ struct LiveDocuments: Sendable {
     /// - Parameters:
     ///   - master: the Server Pool Master, as far as this server knows.
     ///   - isReview: whether to look for changes that no object records.
-    mutating func update(to state: PoolView, master: ServerID?, isReview: Bool) {
+    mutating func update(to state: PoolView, master: ServerID?, voters: [ServerID], isReview: Bool) {
         let isFirst = version == 0
         guard isFirst || state.appliedIndex >= index else { return }
         let isNew = isFirst || state.appliedIndex > index || master != self.master
@@ -55,7 +55,7 @@ struct LiveDocuments: Sendable {
 
         let touched = updateMachines(state, turn, isReview: isReview, isElsewhere: isElsewhere)
         updateStorage(state, turn, touched: touched, isThorough: isThorough, isElsewhere: isElsewhere)
-        servers.renew(state.activeServers, turn, suspecting: { _ in true }) { ServerDocument($0, state, master: master) }
+        servers.renew(state.activeServers, turn, suspecting: { _ in true }) { ServerDocument($0, state, master: master, voters: voters) }
         rules.renew(state.rules, turn, suspecting: { _ in isThorough }) { RuleDocument($0, state, isComplete: false) }
         updateTasks(state, turn, isReview: isReview)
         if isThorough {

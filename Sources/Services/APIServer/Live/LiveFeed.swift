@@ -117,14 +117,17 @@ struct LiveFeed: Sendable {
     private func look(_ mirror: LiveMirror, _ duty: LiveMirror.Duty?) async -> LiveHead? {
         do throws(APIRefusal) {
             // A copy of the state makes the next write slower, so only the stream with the duty takes one.
-            let (head, master, state) = try await service.lookAgain(request) { state, context throws(APIRefusal) in
+            let (head, master, voters, state) = try await service.lookAgain(request) { state, context throws(APIRefusal) in
                 let master = context.mastership.master
-                return (LiveHead(master: master.flatMap(state.nameOfServer), age: context.age), master, duty == nil ? nil : state)
+                return (
+                    LiveHead(master: master.flatMap(state.nameOfServer), age: context.age), master, context.voters,
+                    duty == nil ? nil : state
+                )
             }
             guard let duty, let state else { return head }
             // Only the master knows the progress.
             let progress = duty.needsProgress && master != nil ? await service.progressDocuments() : nil
-            await mirror.update(to: state, master: master, isReview: duty.isReview, progress: progress)
+            await mirror.update(to: state, master: master, voters: voters, isReview: duty.isReview, progress: progress)
             return head
         } catch {
             return nil

@@ -66,10 +66,10 @@ actor LiveMirror {
     }
 
     /// Compares the documents with a state, and wakes the streams if something may have changed.
-    func update(to state: PoolView, master: ServerID?, isReview: Bool, progress: [UInt64: TaskProgressDocument]?) {
+    func update(to state: PoolView, master: ServerID?, voters: [ServerID], isReview: Bool, progress: [UInt64: TaskProgressDocument]?) {
         let (start, former) = (ContinuousClock.now, documents.version)
         if let progress { documents.take(progress) }
-        documents.update(to: state, master: master, isReview: isReview)
+        documents.update(to: state, master: master, voters: voters, isReview: isReview)
         // A large pool gets fewer updates, so that they never take more than a tenth of a processor.
         let end = ContinuousClock.now
         let pause = (end - start) * 9

@@ -10,10 +10,29 @@ package struct HypervisorReview: Sendable {
     package static let none = HypervisorReview { _, _ in [] }
 
     private let look: @Sendable (DomainConfiguration, String) -> [ConfigurationWarning]
+    private let rootReaders: @Sendable (DomainConfiguration) -> [String]
 
-    /// - Parameter look: returns the warnings for a hypervisor in the order of the text. The name of the hypervisor is that in
-    ///   `ServerFacts.hypervisor`.
-    package init(_ look: @escaping @Sendable (DomainConfiguration, _ hypervisor: String) -> [ConfigurationWarning]) { self.look = look }
+    /// - Parameters:
+    ///   - rootReaders: returns the parts of a configuration for which a root process would read the guest's data, on any hypervisor.
+    ///   - look: returns the warnings for a hypervisor in the order of the text. Its name is that in `ServerFacts.hypervisor`.
+    package init(
+        rootReaders: @escaping @Sendable (DomainConfiguration) -> [String] = { _ in [] },
+        _ look: @escaping @Sendable (DomainConfiguration, _ hypervisor: String) -> [ConfigurationWarning]
+    ) {
+        self.rootReaders = rootReaders
+        self.look = look
+    }
+
+    /// Returns everything in a configuration that needs an administrator: by its keys, and by what the hypervisor would make of it.
+    ///
+    /// - Parameters:
+    ///   - former: the configuration that was allowed before. Only what is new counts.
+    ///   - keys: the new settings by their keys, if the caller knows them better than a comparison does.
+    func hostSettings(of new: DomainConfiguration, addedTo former: DomainConfiguration? = nil, byKeys keys: [String]? = nil) -> [String] {
+        let keys = keys ?? new.settings.hostSettings(addedTo: former?.settings)
+        let known = keys + (former.map(rootReaders) ?? [])
+        return keys + rootReaders(new).filter { !known.contains($0) }.prefix(8)
+    }
 
     /// Returns the warnings for the server of the machine. Without a placement, it returns those for all servers on which the machine may
     /// run. Each warning occurs once.

@@ -20,15 +20,15 @@ extension PoolAPI {
         try Self.check(wanted)
         let name = request.parameter("name")
         let machine = try await look(request, .linearizable) { state, _ throws(APIRefusal) in try state.machine(atPath: name) }.document
-        return try Self.configurationChange(wanted, of: machine)
+        return try Self.configurationChange(wanted, of: machine, review)
     }
 
     static func configurationVersion(of machine: VirtualMachine) -> String {
         String(PoolState.digest(ofConfigurationOf: machine), radix: 16)
     }
 
-    /// Returns the vm.cfg with the present memory and virtual CPUs, which the pool keeps beside the text. Otherwise, somebody who edits the
-    /// text would undo a change of these.
+    /// Returns the vm.cfg with the present memory, virtual CPUs and MAC addresses, which the pool keeps beside the text. Otherwise,
+    /// somebody who edits the text would undo a change of these.
     ///
     /// If a newer agent accepted the text and it cannot be read here, the text is unchanged.
     static func presentText(of machine: VirtualMachine) -> String {
@@ -73,29 +73,31 @@ extension PoolAPI {
     }
 
     private static func configurationChange(
-        _ wanted: ChangeMachineRequest, of machine: VirtualMachine
+        _ wanted: ChangeMachineRequest, of machine: VirtualMachine, _ review: HypervisorReview
     ) throws(APIRefusal) -> ConfigurationChange {
-        let former = try MachineReading.parse(machine.configuration).settings
         var text = try edited { () throws(DomainConfigurationError) in
             try DomainConfigurationText.present(machine.configuration, with: KeptValues(machine))
         }
+        let former = try MachineReading.parse(text)
         if let given = wanted.configuration {
-            try checkIdentity(of: try MachineReading.parse(given).settings, machine, former)
+            try checkIdentity(of: try MachineReading.parse(given).settings, machine, former.settings)
             text = given
         }
         let edits = edits(wanted, of: machine, try MachineReading.parse(text).settings)
         text = try edited { () throws(DomainConfigurationError) in try DomainConfigurationText.setting(edits, in: text) }
         try checkMaximum(wanted, of: machine)
-        let settings = try MachineReading.parse(text).settings
+        let new = try MachineReading.parse(text)
+        var settings = new.settings
+        settings.writeOutAddresses(machine.requirements.interfaces.map(\.address))
         var requirements = try MachineReading.requirements(settings)
         requirements.newImageSize = machine.requirements.newImageSize
         let present = PoolState.digest(ofConfigurationOf: machine)
         let basis = wanted.configurationVersion.flatMap { UInt64($0, radix: 16) } ?? present
+        // With another basis, this text is not the one that an administrator may have approved.
+        let approved = basis == present ? former : nil
         return ConfigurationChange(
-            basis: basis,
-            configuration: text, requirements: requirements, keepsDomain: settings.buildsSameDomain(as: try presentSettings(of: machine)),
-            // With another basis, this text is not the one that an administrator may have approved.
-            hostSettings: settings.hostSettings(addedTo: basis == present ? former : nil))
+            basis: basis, configuration: text, requirements: requirements, keepsDomain: settings.buildsSameDomain(as: former.settings),
+            hostSettings: review.hostSettings(of: new, addedTo: approved, byKeys: settings.hostSettings(addedTo: approved?.settings)))
     }
 
     static func presentSettings(of machine: VirtualMachine) throws(APIRefusal) -> DomainSettings {
@@ -174,6 +176,7 @@ extension KeptValues {
             uuid: hasUUID ? machine.uuid.description : nil, memoryMebibytes: needs.memory.count,
             maximumMemoryMebibytes: needs.maximumMemory.count,
             virtualCPUs: needs.virtualCPUs, maximumVirtualCPUs: needs.maximumVirtualCPUs)
+        addresses = needs.interfaces.map(\.address)
     }
 }
 

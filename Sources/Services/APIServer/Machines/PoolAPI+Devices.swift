@@ -62,7 +62,7 @@ extension PoolAPI {
         let change: DeviceChange
         var refusal: APIRefusal?
         do throws(APIRefusal) {
-            change = try Self.change(of: machine, kind, edit, isForced: isForced)
+            change = try Self.change(of: machine, kind, edit, isForced: isForced, review)
         } catch {
             // A repeated request may fail here because its first attempt has already made the change. So a void change is sent with the
             // same key, which finds the result of the first attempt. Without such a result, the state machine refuses the void change,
@@ -87,14 +87,19 @@ extension PoolAPI {
 
     /// Creates the change for an edit of the machine's current text.
     private static func change(
-        of machine: VirtualMachine?, _ kind: DeviceChangeKind, _ edit: DeviceEdit, isForced: Bool
+        of machine: VirtualMachine?, _ kind: DeviceChangeKind, _ edit: DeviceEdit, isForced: Bool, _ review: HypervisorReview
     ) throws(APIRefusal) -> DeviceChange {
         guard let machine else {
             throw APIRefusal(.notFound, cause: "There is no such virtual machine.", cure: "List the virtual machines with GET /v1/vms.")
         }
         let edited: EditedConfiguration
+        let hostSettings: [String]
         do throws(DeviceEditRefusal) {
-            edited = try parse(machine.configuration).edited(by: edit, uuid: (machine.uuid.high, machine.uuid.low))
+            let former = try parse(machine.configuration)
+            edited = try former.edited(by: edit, addresses: machine.requirements.interfaces.map(\.address))
+            // A device that the machine gives back was allowed before.
+            let keys = edited.settings.hostSettings(ofDevice: edited.device)
+            hostSettings = kind.needsRoom ? review.hostSettings(of: try parse(edited.text), addedTo: former, byKeys: keys) : []
         } catch {
             throw APIRefusal(error)
         }
@@ -102,9 +107,7 @@ extension PoolAPI {
         return DeviceChange(
             DeviceOperation(kind, device: edited.device, element: edited.element, isForced: isForced),
             basis: PoolState.digest(ofConfiguration: machine.configuration), configuration: edited.text,
-            interfaces: requirements.interfaces, disks: requirements.disks,
-            // A device that the machine gives back was allowed before.
-            hostSettings: kind.needsRoom ? edited.settings.hostSettings(ofDevice: edited.device) : [])
+            interfaces: requirements.interfaces, disks: requirements.disks, hostSettings: hostSettings)
     }
 
     private static func parse(_ text: String) throws(DeviceEditRefusal) -> DomainConfiguration {

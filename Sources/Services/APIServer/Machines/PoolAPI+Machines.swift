@@ -34,7 +34,7 @@ extension PoolAPI {
             preferredServers: preferred, configuredName: read.configuredName, autostart: AutostartSettings().changed(by: autostart),
             group: try wanted.group.map { (name) throws(APIRefusal) in try Self.group(named: name) },
             // The settings of a template were allowed when the template was created.
-            hostSettings: read.configuration.settings.hostSettings(addedTo: draft?.template), volumes: draft?.machine.volumes ?? [],
+            hostSettings: review.hostSettings(of: read.configuration, addedTo: draft?.template), volumes: draft?.machine.volumes ?? [],
             startsWhenReady: wanted.start ?? false)
         return try await create(definition, read, request, body: body)
     }

@@ -3,18 +3,14 @@ import PoolStateMachine
 import VMConfigFile
 
 extension PoolView {
-    /// Warns about disks and MAC addresses that another machine already has, or that the new machine has twice. A copied vm.cfg has both.
-    /// Disks are reported only if they cannot be used at the same time.
+    /// Warns about disks that another machine already has, or that the new machine has twice, as in a copied vm.cfg.
+    /// They are reported only if they cannot be used at the same time.
     func sharingWarnings(for configuration: DomainConfiguration, of machine: VirtualMachine) -> [ConfigurationWarning] {
         let disks = machine.requirements.disks.enumerated().flatMap { position, disk in
             warnings(for: disk, of: machine, after: machine.requirements.disks.prefix(position))
         }
-        let addresses = machine.requirements.interfaces.compactMap(\.address).compactMap { address in
-            sharer(ofAddress: address, with: machine).map { other in
-                "\(other.words) already uses the MAC address \(MACAddress(value: address).description). Choose another address."
-            }
-        }
-        return Self.warnings(disks, at: "disk", configuration) + Self.warnings(addresses, at: "vif", configuration)
+
+        return Self.warnings(disks, at: "disk", configuration)
     }
 
     private func warnings(for disk: MachineDisk, of machine: VirtualMachine, after former: some Sequence<MachineDisk>) -> [String] {

@@ -63,16 +63,6 @@ struct APIMetrics: Sendable {
 
     func began() { inFlight.increment() }
 
-    /// Notes that another way answers a request that has begun. That way counts the request again.
-    func handedOn() { inFlight.decrement() }
-
-    /// Counts a request that was answered with the status 200.
-    func ended(_ operation: String, bytes: Int, after time: Duration) {
-        inFlight.decrement()
-        count(operation, status: 200, after: time)
-        sent.increment(by: bytes)
-    }
-
     /// Counts an answered request. Returns a reply that also counts the bytes of a stream.
     ///
     /// - Parameter operation: the operation of the route; nil without a route.

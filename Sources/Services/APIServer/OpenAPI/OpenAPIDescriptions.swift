@@ -41,6 +41,15 @@ extension OpenAPIDocument {
         "showAuthority": """
         Use this certificate for `curl --cacert` and browsers. Servers and `ovm` identify each other by their keys and do not need it.
         """,
+        "showCertificate": """
+        A server shows this certificate to clients that ask for one of its names (SNI). All other clients get the server's own certificate.
+        """,
+        "setCertificate": """
+        For administrators. New connections get the certificate at once. The status of the pool warns 14 days before it expires.
+        """,
+        "removeCertificate": """
+        For administrators. All clients then get the server's own certificate, which the pool's authority has issued.
+        """,
         "rotateAuthority": """
         For administrators. The pool replaces the authority within seconds; until then `isBeingReplaced` is true. The pool also replaces \
         the authority after a server was removed. Connections stay open. Unused join tokens become invalid.

@@ -50,13 +50,14 @@ extension OpenAPIDocument {
             [
                 Property("overcommitRatio", .whole(PoolLimits.overcommitRatio)), Property("voterLimit", .oneOf(PoolLimits.voterLimits)),
                 Property("voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds)),
-                .optional("releasedPaths", .list(.text)), Property("changedAt", .integer),
+                .optional("voters", .list(.text)), .optional("releasedPaths", .list(.text)), Property("changedAt", .integer),
             ]),
         OpenAPIObject(
-            "ChangeSettings", "A change of pool-wide settings. Absent values stay unchanged.",
+            "ChangeSettings",
+            "A change of pool-wide settings. Absent values stay unchanged. `voters`: 1, 3, 5 or 7 servers; none lets the pool choose.",
             [
                 .optional("overcommitRatio", .whole(PoolLimits.overcommitRatio)),
-                .optional("voterLimit", .oneOf(PoolLimits.voterLimits)),
+                .optional("voterLimit", .oneOf(PoolLimits.voterLimits)), .optional("voters", .items(.text, 0...7)),
                 .optional("voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds)),
                 .optional("release", .items(.form(.mediumPath), 0...PoolLimits.releasedPaths)),
                 .optional("unrelease", .items(.form(.mediumPath), 0...PoolLimits.releasedPaths)), .optional("correctTime", .boolean),
@@ -64,6 +65,12 @@ extension OpenAPIDocument {
         OpenAPIObject(
             "Authority", "The pool's certificate authority. `certificate`: PEM. `key`: SHA-256 of the public key, in hexadecimal.",
             [Property("certificate", .text), Property("key", .text), Property("isBeingReplaced", .boolean)]),
+        OpenAPIObject(
+            "WebCertificate", "The organisation's certificate for the query port. `names` is empty if the pool has none.",
+            [Property("names", .list(.text)), .optional("expiresAt", .form(.time))]),
+        OpenAPIObject(
+            "SetCertificate", "`chain`: the certificate and then its issuers. `privateKey`: without a passphrase. Both are PEM.",
+            [Property("chain", .text), Property("privateKey", .text)]),
         OpenAPIObject(
             "ServerCounts", "The numbers of servers.",
             [Property("total", .integer), Property("reachable", .integer), Property("inMaintenance", .integer)]),
@@ -116,7 +123,8 @@ extension OpenAPIDocument {
             "Server", "One Oracle VM Server. `obstacle`: what to do, so that it works again.",
             [
                 Property("id", .integer), Property("name", .text), Property("roles", .list(.form(.role))),
-                Property("status", .form(.serverStatus)), Property("isMaster", .boolean), Property("isReachable", .boolean),
+                Property("status", .form(.serverStatus)), Property("isMaster", .boolean), .optional("isVoter", .boolean),
+                Property("isReachable", .boolean),
                 Property("inMaintenance", .boolean), Property("peerAddress", .text), Property("queryAddress", .text),
                 Property("key", .text), .optional("obstacle", .text), .optional("session", .named("Session")),
                 .optional("facts", .named("ServerFacts")), Property("capacity", .named("Resources")), Property("free", .named("Resources")),

@@ -37,6 +37,13 @@ extension OpenAPIDocument {
         .write(
             "POST", "/v1/pool/authority/rotate", "rotateAuthority", "Replaces the pool's certificate authority.",
             success: (202, "Authority"), problems: []),
+        .read("/v1/pool/certificate", "showCertificate", "WebCertificate", "The organisation's certificate for the query port."),
+        .write(
+            "PUT", "/v1/pool/certificate", "setCertificate", "Sets the organisation's certificate on all servers.", body: "SetCertificate",
+            success: (200, "WebCertificate"), problems: []),
+        .write(
+            "DELETE", "/v1/pool/certificate", "removeCertificate", "Removes the organisation's certificate.",
+            success: (200, "WebCertificate"), problems: []),
         .read(
             "/v1/pool/state", "showPoolState", "PoolState",
             "The pool with its servers, virtual machines, rules and tags, now or at an earlier index of its log.",

@@ -13,14 +13,14 @@ extension PoolAPI {
 
     func showPool(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         try await answer(request) { state, context throws(APIRefusal) in
-            PoolDocument(state, try state.foundedPool(), master: context.mastership.master)
+            PoolDocument(state, try state.foundedPool(), master: context.mastership.master, at: self.clock.now().wall)
         }
     }
 
     func showSettings(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         try await answer(request) { state, _ throws(APIRefusal) in
             _ = try state.foundedPool()
-            return PoolSettingsDocument(state.settings)
+            return PoolSettingsDocument(state)
         }
     }
 
@@ -38,12 +38,15 @@ extension PoolAPI {
                 Int(seconds), "waiting time for a voter replacement", PoolLimits.voterReplacementSeconds,
                 unit: "s")
         }
+        try Self.check(wanted.voters?.count ?? 0, "A pool can have", 0...7, "voters")
+        var voters: [MemberReference] = []
+        for name in wanted.voters ?? [] { voters.append(try Self.server(named: name)) }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,
             voterReplacement: wanted.voterReplacementSeconds.map { .seconds($0) }, releasedPaths: wanted.release ?? [],
-            unreleasedPaths: wanted.unrelease ?? [], correctsTime: wanted.correctTime ?? false)
+            unreleasedPaths: wanted.unrelease ?? [], correctsTime: wanted.correctTime ?? false, voters: wanted.voters == nil ? nil : voters)
         return try await write(.changeSettings(change), for: request, body: body) { state, _ throws(APIRefusal) in
-            PoolSettingsDocument(state.settings)
+            PoolSettingsDocument(state)
         }
     }
 }

@@ -172,7 +172,7 @@ struct PoolDiff {
 
     private static func fields(ofPool state: PoolView) throws(APIRefusal) -> DocumentFields? {
         guard let pool = state.pool else { return nil }
-        var fields = try DocumentFields(PoolSettingsDocument(state.settings), without: ["changedAt"])
+        var fields = try DocumentFields(PoolSettingsDocument(state), without: ["changedAt"])
         fields.add(pool.name, as: "name")
         fields.add(String(state.formatVersion), as: "formatVersion")
         return fields

@@ -25,7 +25,7 @@ extension ServerReference {
 
 extension PoolDocument {
     /// - Parameter master: the Server Pool Master, as far as the answering server knows. Its absence is an obstacle.
-    init(_ state: PoolView, _ pool: PoolSummary, master: ServerID?) {
+    init(_ state: PoolView, _ pool: PoolSummary, master: ServerID?, at now: PoolTime = .zero) {
         self.init(state, pool)
         if master == nil { obstacles = [Self.obstacleWithoutMaster] + (obstacles ?? []) }
     }
@@ -56,11 +56,12 @@ extension PoolDocument {
                 has the details.
                 """)
         }
+        if let warning = CertificateDesk.warning(in: state, at: max(now, state.poolTime)) { obstacles.append(warning) }
         let usable = servers.filter { ServerStatusWord($0) == .active }
         self.init(
             id: pool.pool.description, name: pool.name, authority: pool.authority.description, formatVersion: state.formatVersion,
             time: APITime(state.poolTime),
-            settings: PoolSettingsDocument(state.settings),
+            settings: PoolSettingsDocument(state),
             servers: ServerCountsDocument(
                 total: servers.count, reachable: servers.count { $0.isSessionOpen && $0.isReachable },
                 inMaintenance: servers.count { $0.isInMaintenance }),
@@ -72,11 +73,13 @@ extension PoolDocument {
 }
 
 extension PoolSettingsDocument {
-    init(_ settings: PoolSettings) {
+    init(_ state: PoolView) {
+        let settings = state.settings
         self.init(
             overcommitRatio: settings.overcommitRatio, voterLimit: settings.voterLimit,
             voterReplacementSeconds: settings.voterReplacement.components.seconds,
             releasedPaths: settings.releasedPaths.isEmpty ? nil : settings.releasedPaths, changedAt: settings.changedAt.number)
+        voters = settings.voters.isEmpty ? nil : settings.voters.compactMap { state.nameOfServer($0)?.text }.sorted()
     }
 }
 

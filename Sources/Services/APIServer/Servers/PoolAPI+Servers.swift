@@ -10,7 +10,8 @@ extension PoolAPI {
         return try await answerAside(request) { state, context throws(APIRefusal) in
             let (servers, next) = page.cut(state.activeServers) { $0.name }
             return ServerListDocument(
-                servers: servers.map { ServerDocument($0, state, master: context.mastership.master) }, next: next?.text)
+                servers: servers.map { ServerDocument($0, state, master: context.mastership.master, voters: context.voters) },
+                next: next?.text)
         }
     }
 
@@ -43,7 +44,7 @@ extension PoolAPI {
     private static func outlook(of request: APIRequest) -> View<ServerOutlook> {
         let name = request.parameter("name")
         return { state, context throws(APIRefusal) in
-            ServerOutlook(server: try state.server(atPath: name), state: state, master: context.mastership.master)
+            ServerOutlook(server: try state.server(atPath: name), state: state, master: context.mastership.master, voters: context.voters)
         }
     }
 

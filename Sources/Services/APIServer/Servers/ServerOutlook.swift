@@ -9,10 +9,11 @@ struct ServerOutlook: Sendable {
     let server: Server
     let state: PoolView
     let master: ServerID?
+    let voters: [ServerID]
 
     /// The server with its machines, ordered by name.
     var document: ServerDocument {
-        var document = ServerDocument(server, state, master: master)
+        var document = ServerDocument(server, state, master: master, voters: voters)
         let machines = state.machines(on: server.id).sorted { $0.name < $1.name }
         document.machines = machines.prefix(APILimits.machinesOfServer).map {
             PlacedMachineDocument(name: $0.name.text, status: $0.status.rawValue, obstacle: obstacle(to: $0))

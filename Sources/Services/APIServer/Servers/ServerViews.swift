@@ -60,8 +60,10 @@ extension PoolView {
 }
 
 extension ServerDocument {
-    /// - Parameter master: the Server Pool Master, as far as the answering server knows.
-    init(_ server: Server, _ state: PoolView, master: ServerID?) {
+    /// - Parameters:
+    ///   - master: the Server Pool Master, as far as the answering server knows.
+    ///   - voters: the servers that vote. Nil for a former state.
+    init(_ server: Server, _ state: PoolView, master: ServerID?, voters: [ServerID]? = nil) {
         let missing = state.overcommittedMemory(on: server.id)
         self.init(
             id: server.id.number, name: server.name.text, roles: server.roles.words, status: ServerStatusWord(server).rawValue,
@@ -78,6 +80,7 @@ extension ServerDocument {
             machineCount: state.reservations(on: server.id).machines, joinedAt: APITime(server.joinedAt),
             hardware: server.hardware?.description,
             strays: server.strays.isEmpty ? nil : Self.strays(of: server, state))
+        isVoter = voters?.contains(server.id)
         let failed = FailedCheckDocument.list(of: server, state)
         failedChecks = failed.isEmpty ? nil : failed
     }

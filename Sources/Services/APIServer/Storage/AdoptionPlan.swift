@@ -125,7 +125,7 @@ struct AdoptionPlan: Sendable {
     }
 
     /// Returns the command for a new object.
-    func command(for wish: Wish) throws(APIRefusal) -> PoolCommand {
+    func command(for wish: Wish, _ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
         switch wish {
         case .volume(let volume, let kind): return .createVolume(try definition(of: volume, kind))
         case .template(let template):
@@ -138,13 +138,13 @@ struct AdoptionPlan: Sendable {
                 TemplateDefinition(
                     name: read.name, configuration: text, requirements: read.requirements,
                     volumes: try definitions(of: template.disks, .templateDisk), group: group,
-                    hostSettings: read.configuration.settings.hostSettings))
+                    hostSettings: review.hostSettings(of: read.configuration)))
         case .machine(let machine):
             let read = try MachineReading(machine.text, named: machine.name)
             return .createMachine(
                 MachineDefinition(
                     name: read.name, uuid: read.uuid, configuration: machine.text, requirements: read.requirements, preferredServers: [],
-                    configuredName: read.configuredName, group: group, hostSettings: read.configuration.settings.hostSettings,
+                    configuredName: read.configuredName, group: group, hostSettings: review.hostSettings(of: read.configuration),
                     volumes: try definitions(of: machine.disks, .disk)))
         }
     }

@@ -42,7 +42,7 @@ extension PoolAPI {
             guard let wish = plan.steps[step].wish else { continue }
             guard count < APILimits.adoptedObjects, clock.now().monotonic < end else { return }
             do throws(APIRefusal) {
-                let written = try await write(try plan.command(for: wish), for: request)
+                let written = try await write(try plan.command(for: wish, review), for: request)
                 plan.adopted(step, by: wish.task(after: written))
                 count += 1
             } catch {

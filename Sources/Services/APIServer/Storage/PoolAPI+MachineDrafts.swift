@@ -9,7 +9,7 @@ extension PoolAPI {
     /// A draft, with the settings of its template.
     struct TemplatedDraft: Sendable {
         let machine: MachineDraft
-        let template: DomainSettings?
+        let template: DomainConfiguration?
     }
 
     /// Writes the configuration that a request describes. Nil if the request has a whole vm.cfg.
@@ -42,10 +42,13 @@ extension PoolAPI {
             return (draft, original)
         }.document
         let read = try MachineReading(draft.text, named: name.text)
+        // A user may not choose an early start or a delay, so a user's clone does not get them.
+        let usual = AutostartChange(order: max(original.autostart.order, AutostartSettings().order), delay: .zero)
+        let autostart = try await caller(of: request).hasShares ? original.autostart.changed(by: usual) : original.autostart
         let definition = MachineDefinition(
             name: name, uuid: read.uuid, configuration: draft.text, requirements: read.requirements,
             preferredServers: original.preferredServers.map { .numbered($0) }, configuredName: read.configuredName,
-            autostart: original.autostart, group: group, hostSettings: read.configuration.settings.hostSettings, volumes: draft.volumes,
+            autostart: autostart, group: group, hostSettings: review.hostSettings(of: read.configuration), volumes: draft.volumes,
             startsWhenReady: wanted.start ?? false)
         return try await create(definition, read, request, body: body)
     }
@@ -107,9 +110,10 @@ private struct DraftValues: Sendable {
     }
 
     func draft(in state: PoolView) throws(APIRefusal) -> PoolAPI.TemplatedDraft {
-        let base = try template.map { (name) throws(APIRefusal) in
-            try MachineReading.parse(try state.template(atPath: name).configuration).settings
+        let original = try template.map { (name) throws(APIRefusal) in
+            try MachineReading.parse(try state.template(atPath: name).configuration)
         }
+        let base = original?.settings
         var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: state.commonBridge)
         if let memory {
             let hasOwnMaximum = settings.maximumMemoryMebibytes > settings.memoryMebibytes
@@ -130,7 +134,7 @@ private struct DraftValues: Sendable {
         try draft.addDisks(disks.dropFirst(sizes.count))
         if let cd { try draft.insert(cd: cd) }
         if let boot { try draft.addFirstBoot(boot) }
-        return PoolAPI.TemplatedDraft(machine: draft, template: base)
+        return PoolAPI.TemplatedDraft(machine: draft, template: original)
     }
 }
 

@@ -31,7 +31,7 @@ extension PoolAPI {
         let read = try MachineReading(draft.text, named: name.text)
         let definition = TemplateDefinition(
             name: name, description: wanted.description ?? "", configuration: draft.text, requirements: read.requirements,
-            volumes: draft.volumes, group: draft.group, hostSettings: read.configuration.settings.hostSettings)
+            volumes: draft.volumes, group: draft.group, hostSettings: review.hostSettings(of: read.configuration))
         let written = try await write(.createTemplate(definition), for: request, body: body)
         let made = try await lookAfter(written, Self.template(name.text))
         return reply(

@@ -34,8 +34,12 @@ struct PoolSetCommand: AsyncParsableCommand {
             Voting servers elect the master, and a majority of them must store each change. When you change --voter-limit, the pool adds \
             or removes voting servers one at a time. The master always remains a voting server.
 
+            `ovm server ls` shows which servers vote. With --voters you choose them, for example one in each room. The pool then replaces \
+            none of them, and ignores --voter-limit.
+
               ovm pool set --cpu-overcommit 6
               ovm pool set --voter-limit 3 --voter-replacement 10m --reason "two sites"
+              ovm pool set --voters xen1,xen4,xen7
               ovm pool set --voter-limit 7 --if-match 4711    # see --if-match below
 
             By default, only administrators can attach files from outside the pool's repositories as disks. Use --allow-disk-path to let \
@@ -65,6 +69,10 @@ struct PoolSetCommand: AsyncParsableCommand {
     var voterLimit: Int?
     @Option(
         help: ArgumentHelp(
+            "The voting servers: 1, 3, 5 or 7 names with commas between them. `auto` lets the pool choose.", valueName: "names"))
+    var voters: String?
+    @Option(
+        help: ArgumentHelp(
             "How long a voting server may be unreachable before it is replaced: 10s to 30d (default in a new pool: 10m).",
             valueName: "time"))
     var voterReplacement: TimeArgument?
@@ -92,17 +100,18 @@ struct PoolSetCommand: AsyncParsableCommand {
 
     func validate() throws {
         let hasPaths = !(allowed + disallowed).isEmpty
-        guard cpuOvercommit != nil || voterLimit != nil || voterReplacement != nil || hasPaths || correctTime else {
+        guard cpuOvercommit != nil || voterLimit != nil || voters != nil || voterReplacement != nil || hasPaths || correctTime else {
             throw ValidationError(
                 "Nothing to change. Add an option, such as --cpu-overcommit. `ovm pool set --help` lists all options.")
         }
     }
 
     func run() async throws {
-        let change = ChangeSettingsRequest(
+        var change = ChangeSettingsRequest(
             overcommitRatio: cpuOvercommit, voterLimit: voterLimit, voterReplacementSeconds: voterReplacement?.seconds,
             release: allowed.isEmpty ? nil : allowed, unrelease: disallowed.isEmpty ? nil : disallowed,
             correctTime: correctTime ? true : nil)
+        change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             // Read the storage first, so that a failure of these reads changes nothing.
             let servers = allowed.isEmpty ? [] : try await client.servers().servers

@@ -1,0 +1,24 @@
+package import VMConfigFile
+
+extension XenDomainPlan {
+    /// The parts of a configuration for which a root process of the server reads the guest's data. A guest that finds a bug in such a
+    /// process is root, so only an administrator may choose them.
+    ///
+    /// This looks at the finished plan, because different keys have the same effect.
+    ///
+    /// - Returns: words for people, as in `DomainSettings.hostSettings`. Empty if no domain can be built at all.
+    package static func rootReaders(of configuration: DomainConfiguration) -> [String] {
+        do throws(XenRefusal) { return try XenDomainPlan(trying: configuration).rootReaders } catch { return [] }
+    }
+
+    private var rootReaders: [String] {
+        // A restricted device model gets the medium of a drive as an open file. Other domains have no restricted one.
+        let served = disks.filter { $0.isServedByDeviceModel || $0.backend == .tap || $0.backend == .qdisk && domainType != .hvm }
+        var found = served.map { "disk \($0.device) (access through a root process as with `w!` or `qdisk`)" }
+        if domainType == .hvm, !deviceModel.isRestricted, served.isEmpty { found.append("dm_restrict") }
+        if !displays.isEmpty { found.append("a display of a pv or pvh machine") }
+        // pygrub itself is restricted. But the agent unpacks the kernel that pygrub has found on the guest's disk.
+        if boot.bootloader != nil { found.append("bootloader") }
+        return found
+    }
+}

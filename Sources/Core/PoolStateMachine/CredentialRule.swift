@@ -1,0 +1,42 @@
+import PoolModel
+
+/// A credential never makes a longer or a stronger one without a fresh login. So a stolen session is worthless after its end.
+enum CredentialRule {
+    /// Checks a command of an account.
+    ///
+    /// - Parameter token: the token that the caller has shown. Nil for a certificate, and at a login.
+    static func check(_ command: PoolCommand, by account: Account, showing token: AccountToken?, at now: PoolTime) throws(Refused) {
+        // The lifetime of the new credential in milliseconds, or nil if it has no end.
+        let lifetime: Int64?
+        switch command {
+        case .account(_, .addToken(let new)): lifetime = new.lifetimeMilliseconds
+        case .account(let target, .setPassword(.some)) where target == .numbered(account.id) || target == .named(account.name):
+            // The server that got the request has compared the present password.
+            guard account.password == nil else { return }
+            guard account.externalIdentity == nil else {
+                throw Refused(
+                    .notAllowed,
+                    """
+                    Account \(account.name) logs in with single sign-on, so it cannot give itself a password. Ask an administrator to run \
+                    `ovm account password \(account.name)`.
+                    """)
+            }
+            lifetime = nil
+        case .createAccount(let new): lifetime = new.lifetimeMilliseconds
+        // A server that joins stays in the pool.
+        case .account(_, .replaceToken), .account(_, .setPassword(.some)), .account(_, .setExternalIdentity(.some)), .createToken:
+            lifetime = nil
+        default: return
+        }
+        guard let token, let end = token.expiry else { return }
+        let rest = end.time.milliseconds - now.milliseconds
+        if let lifetime, lifetime <= rest { return }
+        if token.isSession, .milliseconds(end.lifetimeMilliseconds - rest) <= PoolLimits.freshLogin { return }
+        throw Refused(
+            .notAllowed,
+            """
+            This change gives access for longer than your \(token.isSession ? "login session" : "token") lasts, so it needs a fresh login. \
+            Log in again (`ovm login`), then repeat the change within \(PoolLimits.freshLogin.components.seconds / 60) minutes.
+            """)
+    }
+}

@@ -1,0 +1,127 @@
+import PoolModel
+
+/// The one review of a virtual machine's settings. A creation, an edit and a change of a device all pass it, so none can skip a check.
+/// The lock and the owner of a machine are checked before, for every request.
+///
+/// It looks only at what a command adds. A machine keeps what somebody with more rights has chosen before.
+///
+/// A review has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct MachineReview {
+    /// The result of a review.
+    struct Approval {
+        /// The requirements, with an address for each interface.
+        let requirements: MachineRequirements
+        /// The new value of `PoolState.lastAddress`.
+        let lastAddress: UInt64
+    }
+
+    private let state: PoolState
+    private let entry: PoolEntry
+
+    init(of entry: PoolEntry, in state: PoolState) {
+        self.state = state
+        self.entry = entry
+    }
+
+    /// - Parameters:
+    ///   - machine: the machine after the command.
+    ///   - former: the machine before the command. Nil for a new one.
+    ///   - hostSettings: the added settings that can reach the server. Nil if nobody has looked for them.
+    ///   - plan: the volumes that the command creates.
+    func approve(
+        _ machine: VirtualMachine, replacing former: VirtualMachine?, hostSettings: [String]?, creating plan: [PlannedVolume] = []
+    ) throws(Refused) -> Approval {
+        try checkText(of: machine, insteadOf: former?.configuration ?? "")
+        try state.check(machine.requirements)
+        try checkAutostart(machine.autostart, insteadOf: former?.autostart ?? AutostartSettings())
+        let disks = machine.requirements.disks.added(to: former?.requirements.disks ?? [])
+        try state.requireHostAccess(to: hostSettings, disks, creating: plan, entry)
+        let known = former?.requirements.interfaces.map(\.address) ?? []
+        try checkAddresses(of: machine, besides: known)
+        // The pool starts such a machine by itself, and then asks for no quota.
+        if machine.waitsForStart { try state.checkQuota(of: machine, needing: machine.requirements, insteadOf: former?.requirements) }
+        return addingAddresses(to: machine.requirements, keeping: known)
+    }
+
+    private func checkText(of machine: VirtualMachine, insteadOf former: String) throws(Refused) {
+        guard machine.configuration.utf8.count <= PoolLimits.configurationBytes else {
+            throw Refused(.invalidValue, "The configuration is longer than \(PoolLimits.configurationBytes) bytes. Make it shorter.")
+        }
+        let added = machine.configuration.utf8.count - former.utf8.count
+        guard added > 0 else { return }
+        // All texts together must fit into a snapshot.
+        guard state.machines.configurationBytes + added <= PoolLimits.allConfigurationBytes else {
+            throw Refused(
+                .tooManyMachines,
+                """
+                The total size of all vm.cfg files in the pool would exceed the limit of \(PoolLimits.allConfigurationBytes >> 20) MiB. \
+                Shorten some files, or delete virtual machines first.
+                """)
+        }
+        try TenantShares(for: entry, in: state)?.checkText(adding: added, for: Tenant(owner: machine.owner, group: machine.group))
+    }
+
+    /// An early order and a delay hold back the machines of all groups after a power cut.
+    private func checkAutostart(_ new: AutostartSettings, insteadOf former: AutostartSettings) throws(Refused) {
+        try state.check(new)
+        let usual = AutostartSettings().order
+        guard new.order < min(former.order, usual) || new.delay > former.delay, state.role(of: entry.principal) == .user else { return }
+        throw Refused(
+            .notAllowed,
+            """
+            You need the role `manager` for a start order below \(usual) or a start delay, because they hold back the machines of others. \
+            Use `--start-order \(usual)` or higher without a delay, or ask someone with that role.
+            """)
+    }
+
+    // MARK: MAC addresses
+
+    private func checkAddresses(of machine: VirtualMachine, besides known: [UInt64?]) throws(Refused) {
+        let cure = "Remove `mac=` from the interface. The pool then gives it a free address."
+        var seen: Set<UInt64> = []
+        for address in machine.requirements.interfaces.compactMap(\.address) {
+            let text = AddressCounter.text(of: address)
+            guard seen.insert(address).inserted else {
+                throw Refused(.invalidValue, "Two interfaces have the MAC address \(text). \(cure)")
+            }
+            guard !known.contains(address) else { continue }
+            guard address != 0, address >> 48 == 0, address >> 40 & 1 == 0 else {
+                throw Refused(.invalidValue, "No single interface can have the MAC address \(text). \(cure)")
+            }
+            // This comes before the search, so a user cannot find out the addresses of other groups.
+            guard state.mayReachHosts(entry.principal) else {
+                throw Refused(.administratorNeeded, "Only an administrator may choose a MAC address, such as \(text). \(cure)")
+            }
+            guard let other = state.machines.withAddress(address).first.flatMap({ state.machines[$0] }) else { continue }
+            throw Refused(.invalidValue, "Virtual machine \(other.name) already has the MAC address \(text). \(cure)")
+        }
+    }
+
+    /// An interface without an address keeps the one that its position had. Otherwise it gets a new one.
+    private func addingAddresses(to requirements: MachineRequirements, keeping known: [UInt64?]) -> Approval {
+        var counter = AddressCounter(of: state.pool?.pool, after: state.lastAddress)
+        let given = requirements.interfaces.compactMap(\.address)
+        var complete = requirements
+        for (position, interface) in requirements.interfaces.enumerated() where interface.address == nil {
+            let kept = known.dropFirst(position).first?.flatMap { given.contains($0) ? nil : $0 }
+            let address = kept ?? counter.next { given.contains($0) || !state.machines.withAddress($0).isEmpty }
+            complete.interfaces[position] = InterfaceRequirement(bridge: interface.bridge, rate: interface.rate, address: address)
+        }
+        return Approval(requirements: complete, lastAddress: counter.last)
+    }
+}
+
+extension DeviceChange {
+    /// The change with the addresses that the review gave out. The address of a new interface is also its name for the hypervisor.
+    func completed(by approval: MachineReview.Approval) -> DeviceChange {
+        var operation = operation
+        if operation.kind == .attachInterface, interfaces.last?.address == nil, let address = approval.requirements.interfaces.last?.address
+        {
+            let text = AddressCounter.text(of: address)
+            operation = DeviceOperation(.attachInterface, device: text, element: "mac=\(text),\(operation.element)")
+        }
+        return DeviceChange(
+            operation, basis: basis, configuration: configuration, interfaces: approval.requirements.interfaces, disks: disks,
+            hostSettings: hostSettings)
+    }
+}

@@ -1,0 +1,93 @@
+package import PoolModel
+
+/// Keeps the commands of a user within the share of the user's group, for each limit of the pool (`Share`).
+///
+/// It has a copy of the state, and must be gone before the state changes.
+struct TenantShares {
+    private let state: PoolState
+    private let entry: PoolEntry
+
+    /// Nil for a manager or an administrator. They may use the whole of each limit.
+    init?(for entry: PoolEntry, in state: PoolState) {
+        guard state.role(of: entry.principal) == .user else { return nil }
+        self.state = state
+        self.entry = entry
+    }
+
+    /// Checks what the command adds, except the text of a vm.cfg.
+    func check() throws(Refused) {
+        switch entry.command {
+        case .createMachine(let definition):
+            let tenant = try tenant(in: definition.group)
+            try require(
+                1, own: state.machines.usage(of: tenant).machines, state.machines.count, of: PoolLimits.machines, .tooManyMachines,
+                "virtual machines", "Delete a machine with `ovm vm rm`")
+            try checkVolumes(adding: definition.volumes.count, for: tenant)
+        case .machine(let reference, .putTag(let key, let value)):
+            guard let machine = state.machine(reference) else { return }
+            let added = value.utf8.count + (machine.tags[key].map { -$0.utf8.count } ?? key.text.utf8.count)
+            try require(
+                added, own: state.machines.usage(of: Tenant(owner: machine.owner, group: machine.group)).tagBytes, state.totalTagBytes,
+                of: PoolLimits.tagBytes, .tooManyTags, "space for tags", "Delete tags with `ovm vm tag rm`")
+        case .createVolume(let definition): try checkVolumes(adding: 1, for: try tenant(in: definition.group))
+        case .createTemplate(let definition):
+            let tenant = try tenant(in: definition.group)
+            try require(
+                1, own: state.templates.values.count { Tenant(owner: $0.owner, group: $0.group) == tenant }, state.templates.count,
+                of: PoolLimits.templates, .tooManyTemplates, "templates", "Delete a template with `ovm template rm`")
+            try checkVolumes(adding: definition.volumes.count, for: tenant)
+        case .volume(let reference, .resize), .volume(let reference, .delete):
+            try checkJobs(of: state.volume(reference).flatMap { Tenant(owner: $0.owner, group: $0.group) })
+        case .createRule:
+            // A rule has no owner. It belongs to those who see all of its machines.
+            let sight = state.usableMachines(of: entry.principal)
+            try require(
+                1, own: state.rules.values.count { state.sees($0.definition, sight) }, state.rules.count, of: PoolLimits.rules,
+                .tooManyRules, "placement rules", "Delete a rule with `ovm rule rm`")
+        default: break
+        }
+    }
+
+    /// - Parameter bytes: the growth of a vm.cfg.
+    func checkText(adding bytes: Int, for tenant: Tenant?) throws(Refused) {
+        try require(
+            bytes, own: state.machines.usage(of: tenant).configurationBytes, state.machines.configurationBytes,
+            of: PoolLimits.allConfigurationBytes, .tooManyMachines, "space for vm.cfg files", "Shorten a file with `ovm vm edit`")
+    }
+
+    private func tenant(in group: GroupReference?) throws(Refused) -> Tenant? {
+        Tenant(owner: entry.account, group: try state.group(of: group, entry))
+    }
+
+    private func checkVolumes(adding count: Int, for tenant: Tenant?) throws(Refused) {
+        guard count > 0 else { return }
+        try require(
+            count, own: state.volumes.count(of: tenant), state.volumes.count, of: PoolLimits.volumes, .tooManyVolumes,
+            "disks and ISO files", "Delete a disk with `ovm disk rm`")
+        try checkJobs(of: tenant)
+    }
+
+    private func checkJobs(of tenant: Tenant?) throws(Refused) {
+        try require(
+            1, own: state.storageJobs.keys.count { state.tenant(ofJob: $0) == tenant }, state.storageJobs.count,
+            of: PoolLimits.storageJobs, .tooManyRequests, "storage tasks", "Wait until some tasks of `ovm task ls` have ended")
+    }
+
+    private func require(
+        _ added: Int, own: @autoclosure () -> Int, _ used: Int, of limit: Int, _ type: PoolRefusalType, _ things: String, _ cure: String
+    ) throws(Refused) {
+        guard !Share.allows(added, own: own(), used: used, limit: limit) else { return }
+        throw Refused(type, "Your group or account has used its share of the pool's \(things). \(cure), or ask a manager.")
+    }
+}
+
+extension PoolState {
+    /// The tenant whose share an object uses. Nil for the objects of managers, administrators and root.
+    func tenant(limiting owners: ObjectOwners) -> Tenant? {
+        let role = owners.owner.flatMap { accounts[$0]?.role }
+        return role.map { $0 >= .manager } == true ? nil : Tenant(owner: owners.owner, group: owners.group)
+    }
+
+    /// The tenant whose share a storage job uses.
+    package func tenant(ofJob job: TaskID) -> Tenant? { tasks[job]?.owners.flatMap(tenant(limiting:)) }
+}

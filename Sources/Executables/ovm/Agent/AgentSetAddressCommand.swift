@@ -1,0 +1,110 @@
+import APIDocuments
+import AgentCore
+import AgentPorts
+import AgentRuntime
+import ArgumentParser
+import OpenSSLTransport
+import PoolModel
+import SQLiteStorage
+import ServerEnvironment
+import WireFormat
+
+/// `ovm agent set-address`
+struct AgentSetAddressCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set-address", abstract: "Change the address of this server, or name the new addresses of others.",
+        discussion: """
+            Stop the agent first. Virtual machines keep running. When the agent starts again, it announces its address to the pool.
+
+              systemctl stop ovm-agent
+              ovm agent set-address 10.1.0.11
+              systemctl start ovm-agent
+
+            If all servers move at once, nobody can reach the others. Then give each server the new address of at least one other, for \
+            example of the same one. Afterwards, run `ovm login --server HOST` on each computer that has a pool file.
+
+              ovm agent set-address 10.1.0.12 --peer xen1=10.1.0.11
+            """)
+
+    @Argument(help: ArgumentHelp("The new address for the other agents. Without a port, the port stays.", valueName: "host[:port]"))
+    var address: String?
+    @Option(help: ArgumentHelp("The new address of the query port (default: it moves with the other one).", valueName: "host[:port]"))
+    var query: String?
+    @Option(help: ArgumentHelp("The new address of another server. Repeatable.", valueName: "name=host[:port]"))
+    var peer: [String] = []
+    @Option(help: "The data directory of the agent.", completion: .directory)
+    var data = DataDirectory.standardPath
+
+    func validate() throws {
+        guard address != nil || query != nil || !peer.isEmpty else {
+            throw ValidationError("Nothing to change. Give an address or --peer.")
+        }
+    }
+
+    func run() async throws {
+        do {
+            let directory = DataDirectory(data)
+            let former = try AgentConfiguration(directory)
+            let lock = try directory.lock()
+            defer { withExtendedLifetime(lock) {} }
+            let changed = try changed(former, among: try Self.serverNames(in: directory))
+            // Browsers and curl compare the address with the names in the certificate.
+            let files = directory.authorityFiles
+            let credential = try RenewableCredential(
+                authority: try files.read(pool: former.pool), in: files, certificateFile: directory.serverCertificate,
+                keyFile: directory.serverKey)
+            let now = CertificateTime(secondsSinceEpoch: SystemClock().now().wall.milliseconds / 1_000)
+            try credential.renew(at: now, names: [try NetworkAddress.required(changed.queryAddress).host, "localhost"])
+            try changed.write(to: directory)
+            print("Server \(changed.name) now has the addresses \(changed.peerAddress) and \(changed.queryAddress).")
+            print("Start its agent: `systemctl start ovm-agent`.")
+        } catch {
+            throw Refusal.exit(with: error)
+        }
+    }
+
+    private func changed(_ former: AgentConfiguration, among names: [String]) throws -> AgentConfiguration {
+        let (oldPeer, oldQuery) = (try NetworkAddress.required(former.peerAddress), try NetworkAddress.required(former.queryAddress))
+        let newPeer = try address.map { try Self.address($0, port: oldPeer.port) } ?? oldPeer
+        let queryHost = oldQuery.host == oldPeer.host ? newPeer.host : oldQuery.host
+        let newQuery = try Self.address(query ?? queryHost, port: oldQuery.port)
+        guard newPeer != newQuery else {
+            throw AgentHalt(message: "Both ports would have the address \(newPeer). Choose two different ports.")
+        }
+        for own in [newPeer, newQuery] {
+            guard let obstacle = FreePorts.obstacle(host: own.host, port: own.port) else { continue }
+            throw AgentHalt(message: "This server cannot listen on \(own), because \(obstacle.cause). \(obstacle.cure), then try again.")
+        }
+        var changed = former
+        (changed.peerAddress, changed.queryAddress) = (newPeer.description, newQuery.description)
+        var moved: [String: String] = [:]
+        for text in peer {
+            let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, parts[0] != former.name, names.contains(parts[0]) else {
+                let others = names.filter { $0 != former.name }.joined(separator: ", ")
+                throw AgentHalt(
+                    message: "\"\(text.prefix(80))\" names no other server of the pool. Use --peer NAME=HOST with one of: \(others).")
+            }
+            moved[parts[0]] = try Self.address(parts[1], port: oldPeer.port).description
+        }
+        if !moved.isEmpty { changed.movedPeers = moved }
+        return changed
+    }
+
+    private static func address(_ text: String, port: Int) throws(AgentHalt) -> NetworkAddress {
+        let withPort = text.count { $0 == ":" } > 1 && !text.hasPrefix("[") ? "[\(text)]:\(port)" : "\(text):\(port)"
+        guard let address = NetworkAddress(text) ?? NetworkAddress(withPort), !address.isWildcard else {
+            throw AgentHalt(
+                message: "The address \"\(text.prefix(80))\" is not valid. Give a HOST or HOST:PORT that other servers can reach.")
+        }
+        return address
+    }
+
+    private static func serverNames(in directory: DataDirectory) throws -> [String] {
+        let storage = try SQLitePoolStorage(path: directory.databaseFile, coding: WireEntryCoding())
+        defer { storage.close() }
+        var stored = StoredPool(decoder: WireSnapshotCoding(), entriesInMemory: 1)
+        try storage.load(into: &stored)
+        return stored.serverNames.map(\.text)
+    }
+}

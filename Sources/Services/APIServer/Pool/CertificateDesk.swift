@@ -1,0 +1,72 @@
+import APIDocuments
+import AgentPorts
+import OpenSSLTransport
+import PoolModel
+import PoolStateMachine
+
+/// The requests about the organisation's certificate for the query port.
+enum CertificateDesk {
+    static let routes = [
+        Route("GET", "/v1/pool/certificate", "showCertificate", query: PoolAPI.read) { service, request throws(APIRefusal) in
+            try await service.answer(request, view)
+        },
+        Route("PUT", "/v1/pool/certificate", "setCertificate") { service, request throws(APIRefusal) in
+            // The key of anybody else never reaches OpenSSL's parser.
+            try PoolAPI.checkIsAdministrator(try await service.caller(of: request))
+            let body = try await request.body()
+            let certificate = try read(
+                try RequestDocumentReading.read(SetCertificateRequest.self, from: body), at: service.clock.now().wall)
+            return try await service.write(.setCertificate(certificate), for: request, body: body, view)
+        },
+        Route("DELETE", "/v1/pool/certificate", "removeCertificate") { service, request throws(APIRefusal) in
+            try await service.write(.setCertificate(nil), for: request, view)
+        },
+    ]
+
+    private static let view: PoolAPI.View<WebCertificateDocument> = { state, _ throws(APIRefusal) in
+        WebCertificateDocument(names: state.webCertificate?.names ?? [], expiresAt: state.webCertificate.map { APITime($0.expiresAt) })
+    }
+
+    /// The warning for the status of the pool. Nil if the certificate is valid for long enough, or if there is none.
+    static func warning(in state: PoolView, at now: PoolTime) -> String? {
+        guard let certificate = state.webCertificate, certificate.isNearEnd(at: now) else { return nil }
+        let end = CertificateTime(secondsSinceEpoch: certificate.expiresAt.milliseconds / 1_000)
+        return "The \(certificate) is valid only until \(end). Set a new one: `ovm pool certificate set CHAIN KEY`."
+    }
+
+    private static func read(_ wanted: SetCertificateRequest, at now: PoolTime) throws(APIRefusal) -> WebCertificate {
+        guard max(wanted.chain.utf8.count, wanted.privateKey.utf8.count) <= WebCertificate.bytes.upperBound else {
+            throw APIRefusal(.tooLarge, cause: "The chain or the key is larger than 32 KiB.", cure: "Check that you sent the right files.")
+        }
+        let credential: WebCredential
+        do throws(WebCredential.Fault) {
+            credential = try WebCredential(chain: Array(wanted.chain.utf8), key: Array(wanted.privateKey.utf8))
+        } catch {
+            throw refusal(for: error)
+        }
+        let (start, end) = (credential.lifetime.notBefore, credential.lifetime.notAfter)
+        guard start.secondsSinceEpoch * 1_000 <= now.milliseconds, now.milliseconds < end.secondsSinceEpoch * 1_000 else {
+            throw APIRefusal(
+                .badRequest, cause: "The certificate is valid only from \(start) until \(end).", cure: "Use one that is valid now.")
+        }
+        return WebCertificate(
+            chain: credential.chainText, privateKey: Array(wanted.privateKey.utf8),
+            names: Array(credential.names.prefix(WebCertificate.mostNames)),
+            expiresAt: PoolTime(milliseconds: end.secondsSinceEpoch * 1_000))
+    }
+
+    private static func refusal(for fault: WebCredential.Fault) -> APIRefusal {
+        let (cause, cure) =
+            switch fault {
+            case .noCertificate: ("The chain has no certificate in PEM, or a damaged one.", "Check the file with `openssl x509 -in CHAIN`.")
+            case .unreadableKey:
+                ("The key is not in PEM, or it has a passphrase.", "Remove a passphrase with `openssl pkey -in KEY -out NEW`.")
+            case .otherKey: ("The key does not belong to the first certificate of the chain.", "Use the key of that certificate.")
+            case .wrongOrder:
+                ("The chain is in the wrong order or too long.", "Put the server's certificate first, and then at most seven issuers.")
+            case .noNames: ("The certificate has no DNS name.", "Use one whose subjectAltName has the names of your servers.")
+            case .weak: ("A key or a signature in the chain is too weak.", "Use RSA with at least 2048 bits or ECDSA, and SHA-256.")
+            }
+        return APIRefusal(.badRequest, cause: cause, cure: cure)
+    }
+}

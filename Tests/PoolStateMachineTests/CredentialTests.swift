@@ -1,0 +1,89 @@
+import PoolModel
+import PoolStateMachine
+import Testing
+
+@Suite("A credential makes no longer or stronger one without a fresh login")
+struct CredentialTests {
+    private static let hour: Int64 = 3_600_000
+    private var scene: PoolScene
+    private let anna: AccountID
+
+    init() throws {
+        scene = try PoolScene()
+        anna = try scene.createAccount("anna", .administrator).id
+    }
+
+    private static func password(_ byte: UInt8) -> PasswordRecord? {
+        PasswordRecord(
+            salt: Array(repeating: 0, count: 16), hash: Array(repeating: byte, count: 32), costLog2: 10, blockSize: 8, parallelism: 1)
+    }
+
+    private func add(_ number: UInt64, lifetime: Int64? = nil, isSession: Bool = false) -> PoolCommand {
+        .account(
+            .numbered(anna),
+            .addToken(NewAccountToken(digest: PoolScene.digest(number), lifetimeMilliseconds: lifetime, isSession: isSession)))
+    }
+
+    /// Gives the account a token of 12 hours.
+    private mutating func shortToken(isSession: Bool) -> Principal {
+        scene.apply(add(70, lifetime: 12 * Self.hour, isSession: isSession))
+        return .operator(name: "anna", account: anna, token: scene.state.appliedIndex)
+    }
+
+    private func longerCredentials() -> [PoolCommand] {
+        [
+            add(71), add(72, lifetime: 13 * Self.hour), .replaceToken(anna, PoolScene.digest(73)),
+            .createAccount(AccountDefinition(name: "ben", role: .administrator, token: PoolScene.digest(74))),
+            .account(.named("root"), .setPassword(Self.password(1))),
+            .account(.named("root"), .setExternalIdentity(ExternalIdentity(issuer: "https://login", subject: "anna"))),
+            .createToken(JoinToken(secret: PoolScene.digest(75), roles: .all, lifetimeMilliseconds: 60_000)),
+        ]
+    }
+
+    @Test("an old session and a token with an end are refused", arguments: [true, false], 0..<7)
+    mutating func refusesLonger(isSession: Bool, position: Int) {
+        let caller = shortToken(isSession: isSession)
+        if isSession { scene.clock += Self.hour }
+
+        expectRefused(scene.apply(longerCredentials()[position], by: caller), .notAllowed)
+        #expect(scene.apply(add(80, lifetime: Self.hour), by: caller) == .done(.none))
+    }
+
+    @Test("a session that has just begun is a fresh login", arguments: 0..<7)
+    mutating func acceptsFreshLogin(position: Int) {
+        let caller = shortToken(isSession: true)
+
+        if case .refused(let refusal) = scene.apply(longerCredentials()[position], by: caller) { Issue.record("\(refusal)") }
+    }
+
+    @Test("an account of the directory cannot give itself a password")
+    mutating func keepsDirectoryInCharge() {
+        scene.apply(.account(.numbered(anna), .setExternalIdentity(ExternalIdentity(issuer: "https://login", subject: "anna"))))
+        let caller = shortToken(isSession: true)
+
+        expectRefused(scene.apply(.account(.numbered(anna), .setPassword(Self.password(1))), by: caller), .notAllowed)
+    }
+
+    @Test("the reset of a password by somebody else ends all tokens")
+    mutating func resetEndsTokens() {
+        scene.apply(.account(.numbered(anna), .setPassword(Self.password(1))))
+        #expect(scene.state.accounts[anna]?.tokens.count == 1)
+
+        scene.apply(.account(.numbered(anna), .setPassword(Self.password(2))))
+
+        #expect(scene.state.accounts[anna]?.tokens.isEmpty == true)
+    }
+
+    @Test("a user who leaves a group loses the machines and disks that were created there")
+    func leavesObjectsBehind() throws {
+        let pool = try TwoGroups()
+        var storage = try StorageScene(in: pool.scene)
+        try storage.makeVolume("ledger", by: pool.sara)
+
+        storage.scene.apply(.account(.named("sara"), .setGroups(add: [.numbered(pool.lab)], remove: [.numbered(pool.shop)])))
+
+        let theft = PoolCommand.machine(.numbered(pool.till), .assign(owner: nil, group: .numbered(pool.lab)))
+        expectRefused(storage.scene.apply(theft, by: pool.sara), .machineNotFound)
+        expectRefused(storage.scene.apply(.volume(try StorageScene.reference("ledger"), .delete), by: pool.sara), .volumeNotFound)
+    }
+}
