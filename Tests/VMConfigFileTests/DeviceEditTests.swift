@@ -52,16 +52,14 @@ struct DeviceEditTests {
 
     @Test("a change of the list writes out the addresses that the interfaces already have in Xen")
     func writesOutAddresses() throws {
-        var used: Set<UInt64> = [0x0016_3E11_2233]
-        let first = MACAddress(value: StableMACAddress.value(of: Self.uuid, interface: 0, avoiding: &used))
-        let third = MACAddress(value: StableMACAddress.value(of: Self.uuid, interface: 2, avoiding: &used))
+        let first = MACAddress(value: 0x0200_0700_0001)
 
         let attached = try edit(.attachInterface("bridge=xenbr1"))
         let detached = try edit(.detachInterface("1"))
         let gone = try edit(.detachInterface("00-16-3E-11-22-33"))
 
-        #expect(attached.settings.interfaces.map(\.mac) == [first, MACAddress("00:16:3e:11:22:33"), third])
-        #expect(attached.device == third.description && attached.element == "mac=\(third),bridge=xenbr1,devid=2")
+        #expect(attached.settings.interfaces.map(\.mac) == [first, MACAddress("00:16:3e:11:22:33"), nil])
+        #expect(attached.device == "new" && attached.element == "bridge=xenbr1,devid=2")
         #expect(detached.settings.interfaces.map(\.mac) == [first] && detached.device == "00:16:3e:11:22:33")
         #expect(gone == detached)
     }

@@ -94,19 +94,6 @@ struct PlanTests {
         #expect(error?.cause.contains("line 1, column 8") == true)
     }
 
-    @Test("a generated MAC address is in Xen's range, unique and always the same")
-    func keepsMACAddress() throws {
-        let first = try Scene.plan("vif = ['bridge=a', 'bridge=b', '']")
-        let again = try Scene.plan("vif = ['bridge=a', 'bridge=b', '']")
-
-        #expect(first.interfaces == again.interfaces)
-        #expect(Set(first.interfaces.map(\.mac)).count == 3)
-        #expect(first.interfaces.allSatisfy { $0.mac.count == 6 && $0.mac.prefix(3) == [0x00, 0x16, 0x3E] && $0.mac[3] < 0x80 })
-        // This machine's first interface must keep this address in all releases.
-        var used: Set<UInt64> = []
-        #expect(StableMACAddress.value(of: (Scene.uuid.high, Scene.uuid.low), interface: 0, avoiding: &used) == 0x0016_3E65_94D7)
-    }
-
     @Test("a VLAN becomes part of the bridge name for Open vSwitch, and causes a warning elsewhere")
     func plansVLAN() throws {
         let tagged = try Scene.plan("vif = ['bridge=ovs0,script=vif-openvswitch,vlan=120']")

@@ -1,3 +1,4 @@
+import RaftCore
 package import AgentCore
 package import AgentPorts
 package import PoolModel

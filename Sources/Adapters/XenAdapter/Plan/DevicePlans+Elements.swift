@@ -23,7 +23,7 @@ extension InterfacePlan {
         var settings = DomainSettings(name: "device")
         settings.interfaces = [read]
         var keys = ConfigurationKeys(try XenRefusal.configuration(of: settings), type: .pv)
-        self = InterfacePlan.all(settings.interfaces, uuid: UniqueIdentifier(high: 0, low: 0), keys: &keys)[0]
+        self = InterfacePlan.all(settings.interfaces, keys: &keys)[0]
         number = read.deviceID ?? -1
     }
 }

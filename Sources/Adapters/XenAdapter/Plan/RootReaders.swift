@@ -1,3 +1,4 @@
+import PoolModel
 package import VMConfigFile
 
 extension XenDomainPlan {

@@ -116,7 +116,7 @@ package struct DisplayAddress: Hashable, Sendable {
     }
 
     private static func isAddress(_ text: String) -> Bool {
-        var bytes = in6_addr()
+        var bytes = [UInt8](repeating: 0, count: 16)
         return inet_pton(AF_INET, text, &bytes) == 1 || inet_pton(AF_INET6, text, &bytes) == 1
     }
 }

@@ -1,7 +1,7 @@
 package import AgentPorts
 import HummingbirdCore
 package import Logging
-package import NIOCore
+import NIOCore
 import NIOPosix
 package import OpenSSLTransport
 package import PoolModel

@@ -1,3 +1,4 @@
+import APIDocuments
 import AgentCore
 import AgentPorts
 import OpenSSLTransport

@@ -100,8 +100,8 @@ enum OpenAPIExample {
         "owner": "anna", "group": "shop", "label": "backup script",
         "deviceCode": "GmRhmhcxhwAzkoEqiMEg_DnyEysNkuNhszIySk9eS", "userCode": "WDJB-MJHT",
         "SetCertificate.chain": "-----BEGIN CERTIFICATE-----…", "SetCertificate.privateKey": "…",
-        "WebCertificate.names": ["*.xen.example.org"],
-        "voters": ["xen1", "xen2", "xen3"], "isVoter": true,
+
+        "WebCertificate.names": "*.xen.example.org", "voters": "xen1",
         "DeviceLogin.address": "https://login.example.org/device",
         "completeAddress": "https://login.example.org/device?user_code=WDJB-MJHT",
         "location": "/OVS", "file": "disks/web01-disk1.img", "Volume.path": "/OVS/disks/web01-disk1.img",

@@ -1,3 +1,4 @@
+import AgentCore
 import APIDocuments
 import AgentPorts
 import OpenSSLTransport

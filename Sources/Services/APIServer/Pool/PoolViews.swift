@@ -27,6 +27,7 @@ extension PoolDocument {
     /// - Parameter master: the Server Pool Master, as far as the answering server knows. Its absence is an obstacle.
     init(_ state: PoolView, _ pool: PoolSummary, master: ServerID?, at now: PoolTime = .zero) {
         self.init(state, pool)
+        if let warning = CertificateDesk.warning(in: state, at: max(now, state.poolTime)) { obstacles = (obstacles ?? []) + [warning] }
         if master == nil { obstacles = [Self.obstacleWithoutMaster] + (obstacles ?? []) }
     }
 
@@ -56,7 +57,7 @@ extension PoolDocument {
                 has the details.
                 """)
         }
-        if let warning = CertificateDesk.warning(in: state, at: max(now, state.poolTime)) { obstacles.append(warning) }
+
         let usable = servers.filter { ServerStatusWord($0) == .active }
         self.init(
             id: pool.pool.description, name: pool.name, authority: pool.authority.description, formatVersion: state.formatVersion,

@@ -1,0 +1,58 @@
+import Foundation
+import ServerEnvironment
+import Testing
+
+@Suite("Servers that move, and servers that come back after their removal", .timeLimit(.minutes(5)))
+struct MovedServerTests {
+    private let pool: KilledPool
+    private let names = ["alpha", "bravo", "charlie"]
+
+    init() throws {
+        pool = try KilledPool(servers: 3)
+        try pool.scene.eventually("the pool to be whole") { try ovm("vm tag set web01 before yes").status == 0 }
+        names.forEach { pool.kill($0) }
+    }
+
+    private func ovm(_ line: String) throws -> ProgramScene.Outcome {
+        try pool.scene.run(line.split(separator: " ").map(String.init) + ["--pool", "\(pool.folder)/pool.json"])
+    }
+
+    @Test("all servers move at once, and an administrator then chooses the voters")
+    func movesAll() throws {
+        var addresses: [String] = []
+        for name in names {
+            let query = try AgentConfiguration(DataDirectory(pool.directory(name))).queryAddress
+            let hint = addresses.first.map { ["--peer", "alpha=\($0)"] } ?? []
+            addresses.append(try BootstrapTests.ports()[0])
+            let moved = try pool.scene.run(
+                ["agent", "set-address", addresses[addresses.count - 1], "--query", query, "--data", pool.directory(name)] + hint)
+            try #require(moved.status == 0, "\(moved)")
+            try pool.start(name)
+        }
+
+        try pool.scene.eventually("the new addresses") {
+            let listed = try ovm("server ls -o json").output
+            return addresses.allSatisfy { listed.contains($0) }
+        }
+        try pool.scene.eventually("the choice") { try ovm("pool set --voters charlie").status == 0 }
+        try pool.scene.eventually("one voter") {
+            try ovm("server ls -o json").output.matches(of: /"isVoter" ?: ?true/).count == 1
+                && ovm("server show charlie -o json").output.contains(/"isMaster" ?: ?true/)
+        }
+    }
+
+    @Test("two removed servers that come back learn that they are out, and their data directories are retired")
+    func dismissesRemoved() throws {
+        try #require(try pool.scene.run("pool", "recover", "--data", pool.directory("alpha"), "--no-start", "--yes", "demo").status == 0)
+        try pool.start("alpha")
+        try pool.scene.eventually("alpha to go on alone") { try ovm("vm tag set web01 after yes").status == 0 }
+        for name in names.dropFirst() {
+            try #require(try ovm("server declare-dead \(name) --yes \(name)").status == 0 && ovm("server remove \(name)").status == 0)
+        }
+
+        let returned = try names.dropFirst().map { try pool.scene.launch(["agent", "run", "--data", pool.directory($0)]) }
+
+        for agent in returned { #expect(try pool.scene.end(of: agent).status == 1) }
+        #expect(throws: EnvironmentError.self) { try RunCounter(of: DataDirectory(pool.directory("bravo"))).beginRun(server: "bravo") }
+    }
+}
