@@ -234,7 +234,7 @@ let testTargets: [Target] = [
         of: "AgentRuntime",
         alsoImport: [
             "AgentPorts", "PrometheusMetrics", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "OpenSSLTransport", "Logging",
-            "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+            "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "EventLoops",
         ]),
     tests(
         of: "PeerNetworking",

@@ -1,3 +1,5 @@
+import NIOCore
+import EventLoops
 import AgentCore
 import AgentPorts
 import PoolModel
@@ -41,23 +43,16 @@ struct AgentLoopTests {
         try await running.value
     }
 
-    @Test("each direct read of one turn gets its own answer, also from an agent that has ended")
-    func answersGatheredReads() async throws {
+    @Test("the work of a read never runs on the agent's event loop", arguments: [ReadConsistency.stale, .linearizable])
+    func readsAside(consistency: ReadConsistency) async throws {
         let running = Task { [scene] in try await scene.loop.run() }
         try await LoopScene.eventually("the agent to serve") { await scene.read() == "" }
-        _ = try await scene.write()
-        func answers() async -> [Int?] {
-            let (stream, answer) = AsyncStream.makeStream(of: Int?.self)
-            scene.loop.onLoop { loop in
-                for factor in 1...3 { loop.lookFresh({ state, _ in factor * state.machines.count }, { answer.yield($0) }) }
-            }
-            return await stream.prefix(3).reduce(into: []) { $0.append($1) }
-        }
 
-        #expect(await answers() == [1, 2, 3])
+        let read = await scene.loop.read(consistency) { [executor = scene.loop.executor] _, _ in executor.eventLoop.inEventLoop }
+
+        guard case .value(false, _) = read else { throw FakePast.Unexpected() }
         scene.loop.stop()
         try await running.value
-        #expect(await answers() == [nil, nil, nil])
     }
 
     @Test("a disk failure ends the agent with the cause, and waiting clients get an unknown outcome; nothing is stored afterwards")

@@ -112,17 +112,18 @@ struct HostileTests {
 
     @Test("a snapshot that cannot be restored, or is too far ahead, replaces nothing")
     func keepsStateBeforeBadSnapshot() {
-        var follower = Node(id: server(1), settings: RaftSettings(), stored: .founding(voters(1, 2, 3)), seed: 1, now: .zero) { snapshot in
-            snapshot.data == [1] ? nil : "It is damaged."
-        }
+        var follower = Node(
+            id: server(1), settings: RaftSettings(), stored: .founding(voters(1, 2, 3)), seed: 1, now: .zero, checksSnapshots: true)
         func part(_ place: UInt64, _ data: [UInt8]) -> Body {
             .snapshotPart(index: index(place), term: Term(1), configuration: voters(1, 2), offset: 0, totalSize: 1, data: data[...])
         }
 
-        let damaged = follower.hear(part(9, [2]), term: 1, from: 2)
+        let arrived = follower.hear(part(9, [2]), term: 1, from: 2)
+        let damaged = arrived + follower.step(.snapshotChecked(index: index(9), refusal: "It is damaged."), at: .zero)
         let far = follower.hear(part(1 << 50, [1]), term: 1, from: 2)
         let lastIndex = follower.lastIndex
-        let good = follower.hear(part(9, [1]), term: 1, from: 2)
+        #expect(follower.hear(part(9, [1]), term: 1, from: 2).writes.isEmpty)
+        let good = follower.step(.snapshotChecked(index: index(9), refusal: nil), at: .zero)
 
         #expect(damaged.notices == ["Server 2 sent unusable pool data. It is damaged."])
         #expect(damaged.writes.isEmpty)

@@ -360,11 +360,13 @@ extension ScenarioPlayer {
             default: throw failure("give `disk` or `nic` after the machine")
             }
         let edited = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg").edited(
-            by: edit, uuid: (machine.uuid.high, machine.uuid.low))
+            by: edit, addresses: machine.requirements.interfaces.map(\.address))
         return DeviceChange(
             DeviceOperation(kind, device: edited.device, element: edited.element, isForced: isForced),
             basis: PoolState.digest(ofConfiguration: machine.configuration), configuration: edited.text,
-            interfaces: edited.settings.interfaces.map { InterfaceRequirement(bridge: $0.bridge ?? "xenbr0", rate: KilobitsPerSecond(1)) },
+            interfaces: edited.settings.interfaces.map {
+                InterfaceRequirement(bridge: $0.bridge ?? "xenbr0", rate: KilobitsPerSecond(1), address: $0.mac?.value)
+            },
             disks: edited.settings.disks.compactMap { disk in disk.hostPath.map { MachineDisk($0) } })
     }
 

@@ -1,3 +1,4 @@
+import PoolSetup
 import APIDocuments
 import AgentCore
 import AgentPorts
