@@ -20,7 +20,7 @@ struct MachineDevicesTests {
     func names() throws {
         let text =
             "name = 'web01'\ndisk = ['/OVS/a.img,raw,xvda,w', ',hdc:cdrom,r', '/OVS/b.iso,raw,hdd,cdrom']\n"
-            + "vif = ['', 'mac=00:16:3e:00:00:01']\n"
+            + "vif = ['mac=00:16:3e:65:94:d7', 'mac=00:16:3e:00:00:01']\n"
 
         let devices = try #require(MachineDevices(of: Self.machine(text, rates: [10_000, 1_000_000])))
 

@@ -97,7 +97,8 @@ struct OlderStateTests {
         "one line names the server and the age of its state",
         arguments: [
             (Duration.milliseconds(42_900), " and is 42 s old."), (.seconds(600), " and is 10 min old."),
-            (.seconds(10_800), " and is 3 h old."), (.seconds(260_000), " and is 3 days old."), (nil, " and may be out of date."),
+            (.seconds(10_800), " and is 3 h old."), (.seconds(260_000), " and is 3 days old."),
+            (nil, ". It may be out of date, and may show changes that were never confirmed."),
         ] as [(Duration?, String)])
     func tellsAge(age: Duration?, end: String) {
         let sentence = OlderState(server: "bravo", age: age).sentence

@@ -135,10 +135,10 @@ struct FreshnessTests {
         #expect(reachable() == [true, true])
     }
 
-    @Test("an agent that starts without a master shows all that its disk has, and its age by the clocks")
+    @Test("an agent that starts without a master shows all that its disk has, without an age")
     func restarted() throws {
         let all = try Self.disk()
-        // The scene's clock shows 1,000 ms. The pool was founded at 1 ms.
+
         let founded = RaftStoredState(hardState: all.hardState, snapshot: nil, entries: Array(all.entries.prefix(2)))
         var scene = try AgentScene(disk: founded, run: 2)
 
@@ -148,6 +148,6 @@ struct FreshnessTests {
 
         #expect(scene.core.state.pool == nil)
         #expect(name == "p")
-        #expect(age == .milliseconds(999))
+        #expect(age == nil)
     }
 }

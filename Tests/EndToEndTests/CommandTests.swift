@@ -218,7 +218,7 @@ struct CommandTests {
 
         let disk = try vm("disk", "attach", "devices", "phy:/dev/vg/data,xvdb,w")
         let interface = try vm("nic", "attach", "devices", "bridge=xenbr0")
-        let address = try #require(interface.output.firstMatch(of: #/(00:16:3e:[0-9a-f:]{8}) on xenbr0/#)?.1, "\(interface.output)")
+        let address = try #require(interface.output.firstMatch(of: #/(02:[0-9a-f:]{14}) on xenbr0/#)?.1, "\(interface.output)")
         let twice = try vm("disk", "attach", "devices", "/dev/vg/data,raw,xvdb,w")
         let unseen = try vm("nic", "attach", "devices", "bridge=nowhere")
         let gone = try vm("nic", "detach", "devices", String(address))
@@ -320,7 +320,7 @@ struct CommandTests {
         #expect(late.isOneSentenceOfEach && late.errors.contains("Check the current state"), "\(late.errors)")
         #expect(again.contains("voter replacement  after 90s without contact"), "\(again)")
         #expect(impossible.isOneSentenceOfEach && impossible.errors.contains("1, 3, 5 or 7"), "\(impossible.errors)")
-        #expect(nothing.status == 2 && nothing.errors.contains("--voter-replacement"), "\(nothing.errors)")
+        #expect(nothing.status == 2 && nothing.errors.contains("--cpu-overcommit"), "\(nothing.errors)")
         #expect(corrected.status == 0 && corrected.errors.hasPrefix("The pool's time is now 20"), "\(corrected.errors)")
         #expect(try output("event ls --kind setting-changed").contains("rack7"))
         let diff = try output("pool diff \(Int(index).map { $0 - 1 } ?? 0)..")

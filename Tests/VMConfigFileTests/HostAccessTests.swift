@@ -7,7 +7,7 @@ struct HostAccessTests {
         "the samples show which settings need an administrator",
         arguments: [
             ("oracle-hvm.cfg", []), ("xm-pv-pygrub.cfg", []), ("xm-hvm-windows.cfg", []),
-            ("xl-hvm.cfg", ["disk xvdb (format, target with special characters)", "cpus", "usbdevice"]),
+            ("xl-hvm.cfg", ["disk xvdb (format, target with special characters)", "cpus", "usbdevice", "vnclisten"]),
             (
                 "xl-pvh.cfg",
                 [

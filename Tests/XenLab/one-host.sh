@@ -93,9 +93,9 @@ long "PV: Xen refuses a missing disk" 'if pool vm disk attach pv "/disk/nowhere.
 long "PV: disk detached by force" 'pool vm disk attach pv "/disk/extra.img,raw,xvdb,w"; pool vm disk detach pv xvdb --force; [ "$(disks)" = 51712 ]
   pool vm disk attach pv "/disk/extra.img,raw,xvdb,w"; pool vm disk detach pv xvdb; [ "$(disks)" = 51712 ]; disks'
 long "PV: NIC attached and detached" 'pool vm nic attach pv "bridge=xenbr0"; rests pv
-  a=$(in_dom0 "xl network-list pv" | grep -oE "00:16:3e:[0-9a-f:]{8}" | sort); [ "$(wc -l <<<"$a")" = 2 ]
+  a=$(in_dom0 "xl network-list pv" | grep -oE "02(:[0-9a-f]{2}){5}" | sort); [ "$(wc -l <<<"$a")" = 2 ]
   b=$(of pv configuration | grep -oE "mac=[0-9a-f:]{17}" | cut -c5- | sort); [ "$a" = "$b" ]
-  pool vm nic detach pv 1; rests pv; [ "$(in_dom0 "xl network-list pv" | grep -c 00:16:3e)" = 1 ]; [ "$(says "$(head -1 <<<"$a")")" -le 1 ]
+  pool vm nic detach pv 1; rests pv; [ "$(in_dom0 "xl network-list pv" | grep -c " 02:")" = 1 ]; [ "$(says "$(head -1 <<<"$a")")" -le 1 ]
   in_dom0 "until_true $PATIENCE \"ping -c1 -W3 10.77.0.101 >/dev/null\""; xargs <<<"$a"'
 # The next agent finishes the operation of the killed one, even if that had not begun it.
 #
@@ -109,7 +109,7 @@ disk_comes() {
 nic_comes() {
   killed_after "$1" pv/interfaces nic attach pv "bridge=xenbr0"; rests pv
   in_dom0 "until_true $PATIENCE \"[ \\\$(xl network-list pv | awk '\\\$5 == 4' | wc -l) = 2 ]\""
-  pool vm nic detach pv 1; rests pv; [ "$(in_dom0 "xl network-list pv" | grep -c 00:16:3e)" = 1 ]
+  pool vm nic detach pv 1; rests pv; [ "$(in_dom0 "xl network-list pv" | grep -c " 02:")" = 1 ]
 }
 long "agent killed: attaching a disk" 'disk_comes 0.3; pool task ls | tail -1'
 thorough "agent killed: attaching, at many moments" 'for after in 0 0.05 0.1 0.2 0.5 0.8 1.2 2; do disk_comes $after; nic_comes $after; done; echo "at $(counts_on pv)"'

@@ -50,8 +50,10 @@ struct AuditTests {
 
         #expect(
             audit.lines == [
-                "change account=operator/admin address=10.0.0.7 request=createMachine object=vm/web01 event=vm-created index=\(index)"
-            ], "reads and refused changes are left out")
+                "change account=operator/admin address=10.0.0.7 request=createMachine object=vm/web01 event=vm-created index=\(index)",
+                "refused account=operator/admin address=10.0.0.7 request=stopMachine path=/v1/vms/web01/stop status=409 refusal="
+                    + PoolRefusalType.machineStateForbids.rawValue,
+            ], "reads are left out")
     }
 
     @Test("without a master, the log of a console can be read, and the audit log has the reader; otherwise an event has the reader")

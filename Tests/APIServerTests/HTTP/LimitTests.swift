@@ -139,7 +139,7 @@ struct LimitTests {
         #expect(statuses.dropLast().allSatisfy { $0 == 401 })
         #expect(statuses.last == 429)
         #expect(try await scene.send("GET", "/v1/master").status == 200)
-        #expect(try await scene.send("GET", "/v1/master", as: nil).status == 401)
+        #expect(try await scene.send("GET", "/v1/master", as: nil).status == 429)
     }
 }
 

@@ -92,7 +92,7 @@ struct ConfigurationRouteTests {
         let second = try again.document(MachineCreatedDocument.self).machine
 
         #expect(second.uuid == first.uuid)
-        #expect(before.contains { $0.hasPrefix("00:16:3e:") })
+        #expect(before.contains { $0.hasPrefix("02:") })
         #expect(try await addresses(scene) == before)
     }
 

@@ -175,11 +175,12 @@ struct ConsoleRouteTests {
             try await scene.reply("GET", "/v1/vms/web01/console", as: who, headers: Self.upgrade).status
         }
 
-        for _ in 0..<APILimits.consolesOfPrincipal { #expect(try await open("ulla") == 101) }
+        let share = Share.room(own: 0, used: 0, limit: APILimits.consoles)
+        for _ in 0..<share { #expect(try await open("ulla") == 101) }
         #expect(try await open("ulla") == 429)
         for _ in 0..<APILimits.consolesOfPrincipal { #expect(try await open("admin") == 101) }
         #expect(try await open("admin") == 429)
-        #expect(consoles.requests.count == APILimits.consoles)
+        #expect(consoles.requests.count == share + APILimits.consolesOfPrincipal)
     }
 
     @Test("the documented problems are those of the service")

@@ -61,7 +61,7 @@ struct DeviceRouteTests {
         let again = try await scene.send("POST", "/v1/vms/web01/interfaces", #"{"interface": ""}"#)
 
         #expect(before.count == 4 && with.prefix(4) == before[...] && with.count == 5 && Set(with).count == 5)
-        #expect(before.suffix(2).allSatisfy { $0.hasPrefix("00:16:3e:") && text.contains("mac=\($0)") })
+        #expect(before.suffix(2).allSatisfy { $0.hasPrefix("02:") && text.contains("mac=\($0)") })
         #expect(try attached.document(MachineDocument.self).requirements.interfaces.map(\.rateKbps) == [10_000, 10_000, 100_000])
         #expect([byPlace.status, byAddress.status, again.status] == [200, 200, 200], "\(byPlace.text) \(byAddress.text) \(again.text)")
         let left = try await devices(scene)

@@ -61,7 +61,7 @@ struct HostAccessRouteTests {
             bootloader = "/usr/bin/pygrub"
             extra = "console=hvc0 xencons=tty"
             disk = [ 'tap:aio:/OVS/users/12_web01/System.img,xvda1,w', 'phy:/dev/users/swap,xvda2,w', ]
-            vif = [ 'mac=00:16:3e:51:02:7c,bridge=xenbr0', '' ]
+            vif = [ 'bridge=xenbr0', '' ]
             vfb = [ 'type=vnc,vncunused=1,vncpasswd=' ]
             on_poweroff = 'destroy'; on_reboot = 'restart'; on_crash = 'restart'
             """,
@@ -73,7 +73,7 @@ struct HostAccessRouteTests {
             cpuid = ['1:edx=xxxxxxxxxxxxxxxxxxx0xxxxxxxxxxxx']
             pae = 1; acpi = 1; apic = 1; boot = 'cd'; timer_mode = 2; localtime = 0
             disk = [u'file:/OVS/users/u01.img,xvda,w', 'file:/OVS/users/asm0.img,xvdb,w!', 'file:/OVS/users/OL5.iso,hdc:cdrom,r']
-            vif = ['type=netfront,mac=00:21:f6:00:00:1a,bridge=xenbr0']
+            vif = ['type=netfront,bridge=xenbr0']
             vfb = ['type=vnc,vncunused=1,vnclisten=127.0.0.1,keymap=en-us']
             """,
             // Windows with xm.
@@ -81,13 +81,13 @@ struct HostAccessRouteTests {
             builder = 'hvm'
             kernel = "/usr/lib/xen-4.17/boot/hvmloader"
             disk = [ 'file:/OVS/users/System.img,ioemu:hda,w', ',hdc:cdrom,r' ]
-            vif = [ 'type=ioemu, mac=00:16:3e:0a:44:02, bridge=xenbr0, model=e1000, rate=100Mb/s' ]
+            vif = [ 'type=ioemu, bridge=xenbr0, model=e1000, rate=100Mb/s' ]
             boot = "dc"; vnc = 1; vncconsole = 1; vncunused = 1; sdl = 0; usb = 1; usbdevice = 'tablet'; serial = 'pty'; stdvga = 0
             """,
             // xl with UEFI.
             """
             type = "hvm"; bios = "ovmf"; vga = "stdvga"; videoram = 16; viridian = ['base', 'freq']; hdtype = "ahci"
-            vnclisten = "0.0.0.0:5"; vncpasswd = "secret"; usbdevice = ['tablet']; serial = ['pty']; tsc_mode = "native"
+            vnclisten = "127.0.0.1:5"; vncpasswd = "secret"; usbdevice = ['tablet']; serial = ['pty']; tsc_mode = "native"
             on_xend_stop = "shutdown"; nestedhvm = 0; cpu_weight = 256; cap = 50; shadow_memory = 8
             """,
             "type = 'pvh'; pvshim = 1; pvshim_cmdline = 'quiet'", "bootloader = ''; firmware = 'pvgrub64'",
@@ -107,7 +107,7 @@ struct HostAccessRouteTests {
     func keepsApproved() async throws {
         let scene = try await scene()
         let approved = """
-            bootloader = '/opt/loader'; device_model_args = ['-x']; vif = ['mac=00:16:3e:00:00:01,script=vif-own', '']
+            bootloader = '/opt/loader'; device_model_args = ['-x']; vif = ['script=vif-own', '']
             disk = ['phy:/dev/sda,xvda,w', '/srv/old.iso,raw,hdc,cdrom', 'vdev=hdd, cdrom, script=block-own, target=x']
             """
         #expect(try await create(Self.configuration(approved), as: "admin", in: scene).status == 201)

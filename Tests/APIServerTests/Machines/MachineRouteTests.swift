@@ -40,7 +40,7 @@ struct MachineRouteTests {
         #expect(answer.headers["Location"] == "/v1/vms/web01")
         #expect(created.preferredServers == ["alpha", "beta"])
         #expect(created.status == "PoweredOff")
-        #expect(created.configuration == Scene.configuration)
+        #expect(created.configuration?.contains("mac=02:7d:10:00:00:01,bridge=xenbr0") == true)
         #expect(
             created.requirements
                 == RequirementsDocument(
@@ -107,11 +107,11 @@ struct MachineRouteTests {
         #expect(answer.problem?.column == 10)
     }
 
-    @Test("a copy of another machine's vm.cfg causes warnings about its disk and its MAC address")
+    @Test("a copy of another machine's vm.cfg causes a warning about its disk")
     func warnsOfCopies() async throws {
         let scene = try await Scene()
         func create(_ name: String) async throws -> [String] {
-            let text = "memory = 64\nname = 'copy'\nvif = ['mac=00:16:3e:00:00:01']\ndisk = ['/OVS/a.img,raw,xvda,w']\n"
+            let text = "memory = 64\nname = 'copy'\nvif = ['']\ndisk = ['/OVS/a.img,raw,xvda,w']\n"
             let request = CreateMachineRequest(configuration: text, preferredServers: nil, name: name)
             let answer = try await scene.send("POST", "/v1/vms", bytes: Array(try APIJSON.encode(request)))
             let warnings = try answer.document(MachineCreatedDocument.self).warnings
@@ -122,8 +122,7 @@ struct MachineRouteTests {
         let copy = try await create("web02")
 
         #expect(original.isEmpty)
-        #expect(copy.count == 2)
-        #expect(copy.first?.hasPrefix("3: Virtual machine web01 already uses the MAC address 00:16:3e:00:00:01.") == true, "\(copy)")
+        #expect(copy.count == 1)
         #expect(copy.last?.hasPrefix("4: Virtual machine web01 already uses the disk /OVS/a.img.") == true, "\(copy)")
     }
 

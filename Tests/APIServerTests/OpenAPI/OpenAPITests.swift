@@ -180,7 +180,8 @@ struct OpenAPITests {
         _ = try await scene.createMachine()
         let schemas = try #require((try document()["components"] as? [String: Any])?["schemas"] as? [String: [String: Any]])
 
-        for operation in OpenAPIDocument.operations where !["join", "beginSession", "beginBrowserSession"].contains(operation.identifier) {
+        let withSecrets = ["join", "beginSession", "beginBrowserSession", "setCertificate"]
+        for operation in OpenAPIDocument.operations where !withSecrets.contains(operation.identifier) {
             guard let body = operation.body, let example = schemas[body]?["example"] else { continue }
             let target = operation.path.replacing("{name}", with: "web01")
             let bytes = Array(try JSONSerialization.data(withJSONObject: example))

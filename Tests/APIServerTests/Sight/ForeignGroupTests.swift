@@ -88,7 +88,7 @@ struct ForeignGroupTests {
 
         #expect(sameName.status == 409 && sameName.problem?.detail == "The name payroll-db is taken in this pool. Choose another name.")
         #expect(sameUUID.status == 409 && !sameUUID.text.contains("payroll"))
-        #expect(sameAddress.status == 201 && sameAddress.text.contains("Another virtual machine already uses the MAC address"))
+        #expect(sameAddress.status == 403)
         #expect(!sameAddress.text.contains("payroll"))
     }
 

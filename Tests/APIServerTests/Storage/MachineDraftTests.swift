@@ -101,7 +101,9 @@ struct MachineDraftTests {
         let jobs = await storage.scene.gateway.state.storageJobs.values.flatMap { [$0.subject] + $0.nextSubjects }
 
         #expect(settings.domainType == .paravirtualized && settings.bootloader == "pygrub" && settings.memoryMebibytes == 1_024)
-        #expect(settings.name == "web.02" && settings.interfaces.count == 1 && settings.interfaces.first?.mac == nil)
+        #expect(
+            settings.name == "web.02" && settings.interfaces.count == 1
+                && settings.interfaces.first?.mac?.description.hasPrefix("02:") == true)
         #expect(
             settings.disks.map(\.target) == [
                 "/local/disks/web.02-disk1.img", "/local/disks/web.02-disk2.img", "/local/iso/web.02-first-boot1.iso",

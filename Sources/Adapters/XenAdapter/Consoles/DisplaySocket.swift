@@ -3,8 +3,8 @@ import PoolModel
 
 /// The Unix socket at which QEMU serves the display of a domain. Only root can reach it.
 ///
-/// A restricted QEMU can connect to each TCP port of its server, and so to the displays of other guests. It creates its own socket before it
-/// gives up its rights.
+/// A restricted QEMU can connect to each TCP port of its server, and so to the displays of other guests. It creates its own socket before
+/// it gives up its rights.
 struct DisplaySocket {
     private static let folder = "/run/xen/ovm-displays"
     let path: String

@@ -62,7 +62,8 @@ struct Attempts {
             return nil
         default:
             // Such a refusal comes before the pool looks up the key of the request. So it says nothing about an earlier attempt.
-            if let doubt, !isReading, problem.refusal == nil || problem.status == 403 || problem.status == 429 {
+            // The caller handles 401 itself, because the earlier attempt may have replaced its token.
+            if let doubt, !isReading, problem.status != 401, problem.refusal == nil || problem.status == 403 || problem.status == 429 {
                 throw .outcomeUnknown(cause: doubt)
             }
             throw .problem(problem)

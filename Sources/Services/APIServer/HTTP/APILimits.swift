@@ -50,8 +50,8 @@ package enum APILimits {
     /// many.
     package static let requestsPerSecond = 1_000
     package static let requestBurst = 2 * requestsPerSecond
-    /// The changes of an account below the role manager, without those of tags: per second in the long run, and in a burst. A large change
-    /// counts as one more for each `changeCostBytes`.
+    /// The changes of an account below the role manager, without those of tags: per second in the long run, and in a burst. A large
+    /// change counts as one more for each `changeCostBytes`.
     static let changesPerSecond = 10
     static let changeBurst = 500
     static let changeCostBytes = 4_096

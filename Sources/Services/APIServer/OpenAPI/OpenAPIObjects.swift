@@ -12,81 +12,64 @@ extension OpenAPIDocument {
     /// The `next` of a list with more pages.
     private static let next = Property.optional("next", .text)
 
-    private static let poolObjects = [
-        OpenAPIObject(
-            "Answer",
-            "The pool state in the answer. `index`: its log index. `servers`: the log index at which a server last joined or was removed.",
-            [.optional("master", .text), Property("term", .integer), Property("index", .integer), .optional("servers", .integer)]),
-        OpenAPIObject(
-            "Problem",
-            "The reason why a request failed (RFC 9457). `detail` says what happened and what to do. `cure` has only what to do, "
-                + "and may be empty.",
-            [
-                Property("type", .form(.problemType)), Property("title", .text), Property("status", .integer),
-                Property("detail", .text), Property("cure", .text), .optional("refusal", .form(.poolRefusal)), .optional("line", .integer),
-                .optional("column", .integer), .optional("firstIndex", .integer),
-                .optional("servers", .list(.named("ServerExplanation"))), .optional("answer", .named("Answer")),
-            ]),
-        OpenAPIObject(
-            "Done", "The request was successful. `task`: the task that continues the work, if something is left to do.",
-            [.optional("task", .integer)]),
-        OpenAPIObject(
-            "ServerReference", "A server with its query port.",
-            [Property("id", .integer), Property("name", .text), Property("queryAddress", .text)]),
-        OpenAPIObject(
-            "Master", "The Server Pool Master. `isMaster`: whether the answering server is the master.",
-            [
-                .optional("master", .named("ServerReference")), Property("term", .integer),
-                Property("answeredBy", .named("ServerReference")), Property("isMaster", .boolean),
-            ]),
-        OpenAPIObject(
-            "Resources", "Memory in MiB, virtual CPUs, and network bandwidth in kilobits (1,000 bits) per second.",
-            [Property("memoryMiB", .integer), Property("virtualCPUs", .integer), Property("networkKbps", .integer)]),
-        OpenAPIObject(
-            "PoolSettings",
-            "Pool-wide settings. `overcommitRatio`: virtual CPUs for each physical CPU. `voterLimit`: the maximum number of servers that "
-                + "vote. `voterReplacementSeconds`: the time after which an unreachable voter is replaced. `releasedPaths`: devices and "
-                + "folders whose files users may use as disks. `changedAt`: the log index of the last change, or 0.",
-            [
-                Property("overcommitRatio", .whole(PoolLimits.overcommitRatio)), Property("voterLimit", .oneOf(PoolLimits.voterLimits)),
-                Property("voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds)),
-                .optional("voters", .list(.text)), .optional("releasedPaths", .list(.text)), Property("changedAt", .integer),
-            ]),
-        OpenAPIObject(
-            "ChangeSettings",
-            "A change of pool-wide settings. Absent values stay unchanged. `voters`: 1, 3, 5 or 7 servers; none lets the pool choose.",
-            [
-                .optional("overcommitRatio", .whole(PoolLimits.overcommitRatio)),
-                .optional("voterLimit", .oneOf(PoolLimits.voterLimits)), .optional("voters", .items(.text, 0...7)),
-                .optional("voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds)),
-                .optional("release", .items(.form(.mediumPath), 0...PoolLimits.releasedPaths)),
-                .optional("unrelease", .items(.form(.mediumPath), 0...PoolLimits.releasedPaths)), .optional("correctTime", .boolean),
-            ]),
-        OpenAPIObject(
-            "Authority", "The pool's certificate authority. `certificate`: PEM. `key`: SHA-256 of the public key, in hexadecimal.",
-            [Property("certificate", .text), Property("key", .text), Property("isBeingReplaced", .boolean)]),
-        OpenAPIObject(
-            "WebCertificate", "The organisation's certificate for the query port. `names` is empty if the pool has none.",
-            [Property("names", .list(.text)), .optional("expiresAt", .form(.time))]),
-        OpenAPIObject(
-            "SetCertificate", "`chain`: the certificate and then its issuers. `privateKey`: without a passphrase. Both are PEM.",
-            [Property("chain", .text), Property("privateKey", .text)]),
-        OpenAPIObject(
-            "ServerCounts", "The numbers of servers.",
-            [Property("total", .integer), Property("reachable", .integer), Property("inMaintenance", .integer)]),
-        OpenAPIObject(
-            "MachineCounts", "The numbers of virtual machines, in total and for each status.",
-            [Property("total", .integer), Property("byStatus", .counts(.machineStatus))]),
-        OpenAPIObject(
-            "Pool", "The pool as a whole.",
-            [
-                Property("id", .text), Property("name", .text), Property("authority", .text), Property("formatVersion", .integer),
-                Property("time", .time),
-                Property("settings", .named("PoolSettings")), Property("servers", .named("ServerCounts")),
-                Property("machines", .named("MachineCounts")),
-                Property("capacity", .named("Resources")), Property("free", .named("Resources")), .optional("obstacles", .list(.text)),
-            ]),
-    ]
+    private static let poolObjects =
+        [
+            OpenAPIObject(
+                "Answer",
+                "The pool state in the answer. `index`: its log index. `servers`: the log index at which a server last joined or was removed.",
+                [.optional("master", .text), Property("term", .integer), Property("index", .integer), .optional("servers", .integer)]),
+            OpenAPIObject(
+                "Problem",
+                "The reason why a request failed (RFC 9457). `detail` says what happened and what to do. `cure` has only what to do, "
+                    + "and may be empty.",
+                [
+                    Property("type", .form(.problemType)), Property("title", .text), Property("status", .integer),
+                    Property("detail", .text), Property("cure", .text), .optional("refusal", .form(.poolRefusal)),
+                    .optional("line", .integer),
+                    .optional("column", .integer), .optional("firstIndex", .integer),
+                    .optional("servers", .list(.named("ServerExplanation"))), .optional("answer", .named("Answer")),
+                ]),
+            OpenAPIObject(
+                "Done", "The request was successful. `task`: the task that continues the work, if something is left to do.",
+                [.optional("task", .integer)]),
+            OpenAPIObject(
+                "ServerReference", "A server with its query port.",
+                [Property("id", .integer), Property("name", .text), Property("queryAddress", .text)]),
+            OpenAPIObject(
+                "Master", "The Server Pool Master. `isMaster`: whether the answering server is the master.",
+                [
+                    .optional("master", .named("ServerReference")), Property("term", .integer),
+                    Property("answeredBy", .named("ServerReference")), Property("isMaster", .boolean),
+                ]),
+            OpenAPIObject(
+                "Resources", "Memory in MiB, virtual CPUs, and network bandwidth in kilobits (1,000 bits) per second.",
+                [Property("memoryMiB", .integer), Property("virtualCPUs", .integer), Property("networkKbps", .integer)]),
+            OpenAPIObject(
+                "PoolSettings",
+                "Pool-wide settings. `overcommitRatio`: virtual CPUs for each physical CPU. `voterLimit`: the maximum number of servers that "
+                    + "vote. `voterReplacementSeconds`: the time after which an unreachable voter is replaced. `releasedPaths`: devices and "
+                    + "folders whose files users may use as disks. `changedAt`: the log index of the last change, or 0.",
+                [
+                    Property("overcommitRatio", .whole(PoolLimits.overcommitRatio)), Property("voterLimit", .oneOf(PoolLimits.voterLimits)),
+                    Property("voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds)),
+                    .optional("voters", .list(.text)), .optional("releasedPaths", .list(.text)), Property("changedAt", .integer),
+                ]),
+            OpenAPIObject(
+                "ServerCounts", "The numbers of servers.",
+                [Property("total", .integer), Property("reachable", .integer), Property("inMaintenance", .integer)]),
+            OpenAPIObject(
+                "MachineCounts", "The numbers of virtual machines, in total and for each status.",
+                [Property("total", .integer), Property("byStatus", .counts(.machineStatus))]),
+            OpenAPIObject(
+                "Pool", "The pool as a whole.",
+                [
+                    Property("id", .text), Property("name", .text), Property("authority", .text), Property("formatVersion", .integer),
+                    Property("time", .time),
+                    Property("settings", .named("PoolSettings")), Property("servers", .named("ServerCounts")),
+                    Property("machines", .named("MachineCounts")),
+                    Property("capacity", .named("Resources")), Property("free", .named("Resources")), .optional("obstacles", .list(.text)),
+                ]),
+        ] + OpenAPIObject.settings
 
     private static let serverObjects = [
         OpenAPIObject(

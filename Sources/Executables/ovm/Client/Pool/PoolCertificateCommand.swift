@@ -64,7 +64,8 @@ struct PoolCertificateCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rm", abstract: "Remove the organisation's certificate.", discussion: "  ovm pool certificate rm")
+            commandName: "rm", abstract: "Remove the organisation's certificate.", discussion: "  ovm pool certificate rm",
+            aliases: ["delete"])
 
         @OptionGroup var options: ClientOptions
         @OptionGroup var reason: ReasonOption
