@@ -61,7 +61,7 @@ struct LostMajorityTests {
         #expect(fresh.status == 3 && fresh.output.isEmpty && !fresh.errors.contains("This output comes from"), "\(fresh)")
         #expect(unknown.status == 1 && unknown.errors.contains("This output comes from server"), "\(unknown)")
         let last = try #require(restarted)
-        #expect(last.output.contains("before") && last.errors.hasPrefix(note), "\(last)")
+        #expect(last.output.contains("before") && last.errors.hasPrefix(note.dropLast(" and is ".count) + ". It may be"), "\(last)")
     }
 
     @Test("still streams its events from the server that is left, and continues when the majority is back")

@@ -103,7 +103,7 @@ struct FormTests {
         Form("videoram = 16", "b_info/video_memkb", "16384"),
         Form("vncpasswd = 'x'", "b_info/type.hvm/vnc/passwd", "x"),
         Form("vnc = 0", "b_info/type.hvm/vnc/enable", "False"),
-        Form("vncdisplay = 7", "b_info/type.hvm/vnc/display", "7"),
+        Form("vnclisten = '0.0.0.0'; vncdisplay = 7", "b_info/type.hvm/vnc/display", "7"),
         Form("keymap = 'de'", "b_info/type.hvm/keymap", "de"),
         Form("serial = 'pty'", "b_info/type.hvm/serial", "pty"),
         Form("serial = ['pty', '/dev/ttyS1']", "b_info/type.hvm/serial_list/1", "/dev/ttyS1"),
