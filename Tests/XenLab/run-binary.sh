@@ -17,6 +17,7 @@ id=${1:?ID}
 program=${2:?PROGRAM}
 shift 2
 name=${program##*/}
+mkdir -p "$SHARE/lib"
 
 # Remove the debug information, which is two thirds of the size. The symbols stay for backtraces.
 key=$(stat -L -c '%n %s %Y' "$program" | sha256sum | cut -c1-16)
@@ -25,7 +26,6 @@ if [ ! -e "$stripped" ]; then
   rm -rf "$RUN"/programs/*/"$name"
   mkdir -p "${stripped%/*}"
   strip --strip-debug -o "$stripped.$$" "$program" 2>/dev/null || cp -L "$program" "$stripped.$$"
-  mkdir -p "$SHARE/lib"
   ldd "$program" 2>/dev/null | awk '$3 ~ "/swift/linux/" { print $3 }' | while read -r file; do cp -Lu "$file" "$SHARE/lib/"; done
   mv "$stripped.$$" "$stripped"
 fi
@@ -34,7 +34,8 @@ if ! "$lab/dom0.sh" "$id" "[ \"\$(cat /disk/programs/$name.key 2>/dev/null)\" = 
   "$lab/dom0.sh" "$id" "set -e
     chmod 755 /disk/programs/$name
     mkdir -p /disk/lib
-    ! [ -d /host/lib ] || cp -u /host/lib/* /disk/lib/
+    # A release build needs no library, and the folder is then empty.
+    cp -ru /host/lib/. /disk/lib/
     # The systemd unit sets this too. Otherwise Swift's backtracer would keep the connections of a crashed agent open.
     printf '#!/bin/sh\nexport LD_LIBRARY_PATH=/disk/lib SWIFT_BACKTRACE=enable=no\nexec /disk/programs/$name \"\$@\"\n' > /disk/bin/$name
     chmod 755 /disk/bin/$name
