@@ -108,12 +108,13 @@ demo: demo-build ## Run a pool of real agents on this machine, until Ctrl-C
 demo-once: demo-build ## Run the steps of the demo once; exit status 0 if all succeed
 	.build/debug/ovm pool demo --dir "$(DEMO_DIR)" --once
 
-bench: release ## Measure writes, reads, 50 failovers, the delay that hostile clients cause, the storage and the web UI, with three agents
+bench: release ## Measure writes, reads, 50 failovers, hostile clients, every route, the storage and the web UI, with three agents
 	Deploy/install-packages.sh benchmarks
 	Tests/Benchmarks/bench.py $(OVM) --json .build/bench.json
 	Tests/Benchmarks/placement.py --json .build/bench-placement.json
 	Tests/Benchmarks/failover.sh $(OVM) 50
 	Tests/Benchmarks/hostile-clients.sh $(OVM)
+	Tests/Benchmarks/routes.py $(OVM) --json .build/bench-routes.json
 	Tests/Benchmarks/storage.py $(OVM) --json .build/bench-storage.json
 	@$(MAKE) --no-print-directory deps-web
 	.build/web/bin/python Tests/Benchmarks/pages.py $(OVM) --json .build/bench-pages.json
@@ -185,8 +186,8 @@ test-sanitize: deps ## Run the tests of Adapters and Services with the thread an
 	ASAN_OPTIONS=detect_leaks=0 swift test --no-parallel --sanitize=address --scratch-path .build-address --filter '$(SANITIZED)|SimulationKitTests' \
 	  --skip SimulationKitTests.PoolSimulationTests
 
-fuzz: ## Fuzz with libFuzzer: 10 million vm.cfg texts, or TARGET=VMConfigFileGrowth RUNS=20000 (over half an hour)
-	Tests/Fuzzing/fuzz.sh $(or $(TARGET),VMConfigFile) $(or $(RUNS),10000000)
+fuzz: ## Fuzz with libFuzzer: all targets, or TARGET=TarArchive (see Tests/Fuzzing/Targets; RUNS=20000)
+	for target in $(or $(TARGET),$$(ls Tests/Fuzzing/Targets | sed 's/Fuzz$$//')); do Tests/Fuzzing/fuzz.sh $$target $(RUNS); done
 
 clean: ## Delete everything that was built
 	rm -rf .build .build-check .build-thread .build-address .build-fuzz

@@ -15,6 +15,13 @@ func room(_ name: String, floor: String, mayImport: [Target.Dependency] = []) ->
     .target(name: name, dependencies: mayImport, path: "Sources/\(floor)/\(name)", exclude: ["DESIGN.md"], swiftSettings: strict)
 }
 
+/// Some files of a module. The other files would need the packages of the program. Fuzz targets can use the internal types.
+func part(of name: String, floor: String, _ files: [String], mayImport: [Target.Dependency]) -> Target {
+    .target(
+        name: name, dependencies: mayImport, path: "Sources/\(floor)/\(name)", sources: files.map { "\($0).swift" },
+        swiftSettings: strict + [.unsafeFlags(["-enable-testing"])])
+}
+
 /// The fuzz target in `Targets/<name>`. libFuzzer has the `main` function, and calls `LLVMFuzzerTestOneInput`.
 func fuzz(_ name: String, of rooms: [Target.Dependency]) -> Target {
     .executableTarget(
@@ -28,6 +35,17 @@ let package = Package(
         room("VMConfigFile", floor: "Core"),
         fuzz("VMConfigFileFuzz", of: ["VMConfigFile"]),
         fuzz("VMConfigFileGrowthFuzz", of: ["VMConfigFile"]),
+        fuzz("EditorFuzz", of: ["VMConfigFile"]),
+        room("PoolModel", floor: "Core"),
+        part(of: "AgentPorts", floor: "Ports", ["VolumePort"], mayImport: ["PoolModel"]),
+        part(
+            of: "DiskImages", floor: "Adapters",
+            [
+                "Reading/ForeignBytes", "Reading/PlainText", "OpenVirtualization/TarArchive", "OpenVirtualization/XMLReader",
+                "OpenVirtualization/XMLElement", "OpenVirtualization/MachineDescriptor",
+            ], mayImport: ["AgentPorts", "PoolModel"]),
+        fuzz("TarArchiveFuzz", of: ["DiskImages", "AgentPorts"]),
+        fuzz("XMLFuzz", of: ["DiskImages", "PoolModel"]),
     ],
     swiftLanguageModes: [.v6]
 )

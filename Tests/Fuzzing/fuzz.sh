@@ -7,10 +7,10 @@ set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
 root="$(cd "$here/../.." && pwd)"
 target="${1:?Give the target and the number of inputs: fuzz.sh TARGET [RUNS]}"
-runs="${2:-10000000}"
 folder="$here/Targets/${target}Fuzz"
 [ -d "$folder" ] || { echo "The fuzz target $target does not exist. Give one of $(cd "$here/Targets" && ls | sed 's/Fuzz$//' | xargs)." >&2; exit 2; }
 source "$folder/settings.sh"
+runs="${2:-$INPUTS}"
 
 scratch="$root/.build-fuzz"
 corpus="$scratch/corpus/$target"

@@ -2,3 +2,4 @@
 MAX_LENGTH=4096  # bytes; real configurations are shorter
 TIMEOUT="${TIMEOUT:-2}"  # seconds for one input; normally it takes microseconds
 SEEDS="Tests/VMConfigFileTests/Samples"
+INPUTS=10000000
