@@ -14,12 +14,15 @@ document allows, and names objects that do not exist. Each request is sent in fo
 
 The limit on an account's requests is switched off, so the figures are those of the worst case. The agents measure each turn of their loop
 (ovm_event_loop_turn_cpu_seconds). Prints each route with a turn of over 20 ms of processor time. The exit status is 1 after an election.
+VERBOSE=1 prints each measurement.
 """
-import argparse, collections, concurrent.futures, hashlib, http.client, json, os, re, shutil, socket, sys, tempfile, time, urllib.parse
+import argparse, collections, concurrent.futures, hashlib, http.client, json, os, re, shutil, socket, ssl, sys, tempfile, time, urllib.parse
 
 from bench import Client, Pool, fill
 
 GOAL_SECONDS, AT_ONCE, TAGS, OTHERS = 0.02, 120, 32_000, 900
+# The seconds that a client waits. One account computes on one thread, so 120 views of the past take minutes.
+PATIENCE = 5
 # The objects that a path names, by the part before the parameter. All other parameters get the example of the document.
 LARGEST = {"vms": "largest", "accounts": "account1", "groups": "group1", "rules": "rule1"}
 # Answers that never end. Only their head is read.
@@ -86,7 +89,7 @@ class Caller:
         self.host, port = pool.url(False).removeprefix("https://").rsplit(":", 1)
         self.port = int(port)
         self.threads = concurrent.futures.ThreadPoolExecutor(AT_ONCE)
-        self.connections = [http.client.HTTPSConnection(self.host, self.port, context=pool.context, timeout=120) for _ in range(AT_ONCE)]
+        self.connections = [http.client.HTTPSConnection(self.host, self.port, context=pool.context, timeout=PATIENCE) for _ in range(AT_ONCE)]
 
     def headers(self, request):
         return {"Authorization": f"Bearer {self.pool.token}"} | ({"Content-Type": request.type} if request.type else {})
@@ -99,6 +102,9 @@ class Caller:
                 answer = connection.getresponse()
                 connection.close() if request.target in STREAMS else answer.read()
                 return answer.status
+            except TimeoutError:
+                connection.close()
+                return "late"
             except (OSError, http.client.HTTPException):
                 connection.close()
         return "closed"
@@ -110,7 +116,7 @@ class Caller:
         return list(self.threads.map(lambda connection: self.send(connection, request), self.connections))
 
     def connect(self, source):
-        return self.pool.context.wrap_socket(socket.create_connection((self.host, self.port), timeout=120, source_address=(source, 0)))
+        return self.pool.context.wrap_socket(socket.create_connection((self.host, self.port), timeout=PATIENCE, source_address=(source, 0)))
 
     @staticmethod
     def text(request, headers):
@@ -122,7 +128,8 @@ class Caller:
         with self.connect("127.0.0.2") as end:
             try:
                 end.sendall(self.text(request, headers) * (AT_ONCE - 1) + self.text(request, headers | {"Connection": "close"}))
-                while (part := end.recv(1 << 20)) and request.target not in STREAMS:
+                deadline = time.monotonic() + PATIENCE
+                while (part := end.recv(1 << 20)) and request.target not in STREAMS and time.monotonic() < deadline:
                     received += part
             except OSError:
                 pass
@@ -207,6 +214,8 @@ def measure(pool, only):
                 "longestAtMostSeconds": max(turns, default=0), "elections": elections,
             }
             rows.append(row)
+            if os.environ.get("VERBOSE"):
+                print(json.dumps(row), file=sys.stderr, flush=True)
             if row["longTurns"] or elections:
                 print(f"{route}, {row['way']}: {row['longTurns']} long turns of at most {row['longestAtMostSeconds'] * 1000:g} ms, "
                       f"{elections} elections", flush=True)
@@ -222,6 +231,8 @@ def main():
     options = parser.parse_args()
     folder = tempfile.mkdtemp(prefix="ovm-bench-")
     pool = Pool(os.path.abspath(options.program), folder)
+    # One route replaces the authority.
+    pool.context.verify_mode = ssl.CERT_NONE
     try:
         fill_to_limits(pool, options.machines)
         rows = measure(pool, options.only)
