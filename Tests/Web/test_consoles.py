@@ -32,6 +32,7 @@ def test_the_display_shows_a_screen_and_takes_keys(tab, pool):
     page.keyboard.type("typed")
     eventually(lambda: page.locator("canvas").evaluate("canvas => canvas.toDataURL()") != before)
     page.get_by_role("button", name="Ctrl Alt Del").click()
+    page.get_by_role("dialog").get_by_role("button", name="Send Ctrl Alt Del").click()
     page.get_by_role("button", name="Type a text").click()
     page.get_by_role("textbox", name="Text").fill("-by-hand\n")
     page.get_by_role("dialog").get_by_role("button", name="Type").click()

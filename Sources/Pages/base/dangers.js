@@ -33,6 +33,11 @@ export const ACTIONS = {
   },
   "reset-status": { word: "Clear error", icon: "done", danger: HARMLESS, needs: "reset-status" },
 
+  lock: { word: "Lock", icon: "lock", danger: HARMLESS },
+  unlock: { word: "Unlock", icon: "lock", danger: DISRUPTIVE, warning: "The machine can then be stopped, changed and deleted." },
+  eject: { word: "Eject", danger: DISRUPTIVE, warning: "The guest can no longer read the CD." },
+  "ctrl-alt-del": { word: "Send Ctrl Alt Del", noun: "to", danger: DISRUPTIVE, warning: "Many guests reboot at once." },
+  "remove-certificate": deletion("certificate", "Browsers warn again until they trust the pool's authority.", "Remove"),
   "cancel-task": { word: "Cancel task", danger: DISRUPTIVE, warning: "The unfinished work of the task is discarded." },
   "lock-account": { word: "Lock", noun: "account", icon: "lock", danger: DISRUPTIVE, warning: "The account cannot use the pool any more." },
   "unlock-account": { word: "Unlock", noun: "account", icon: "lock", danger: HARMLESS },

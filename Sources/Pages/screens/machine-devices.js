@@ -247,7 +247,8 @@ export function Devices({ machine, detail, view, canAct }) {
   const [leaving, detach] = useState(null);
   const [growing, grow] = useState(null);
   const canChange = canAct && machine.operations.includes("change-devices") && !machine.locked;
-  const eject = (drive) => changeAtOnce(machine, "Eject", "DELETE", `/cds/${part(drive)}`);
+  const eject = (drive) =>
+    attempt("eject", [drive], () => changeAtOnce(machine, "Eject", "DELETE", `/cds/${part(drive)}`), { isOwnPage: true });
   const text = detail?.configuration;
   const disks = text === undefined ? machine.requirements.diskPaths.map((target) => ({ target })) : readDisks(text);
   const interfaces = text === undefined ? machine.requirements.interfaces : readInterfaces(text);

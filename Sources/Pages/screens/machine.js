@@ -199,11 +199,9 @@ export function MachineScreen({ name }) {
   const menu = ["start", "stop", "reboot", "pause", "suspend", "migrate", "reset-status"]
     .filter((action) => action !== main && allows(machine, action) && !isOff)
     .map((action) => menuItem(action, () => run(action)));
-  const lock = () =>
-    ask(machine, machine.locked ? "Unlock" : "Lock", () =>
-      request(machine.locked ? "DELETE" : "PUT", `/vms/${part(name)}/lock`),
-    );
-  if (!isOff) menu.push([machine.locked ? "Unlock" : "Lock", "lock", lock]);
+  const locking = machine.locked ? "unlock" : "lock";
+  const lock = () => ask(machine, ACTIONS[locking].word, () => request(machine.locked ? "DELETE" : "PUT", `/vms/${part(name)}/lock`));
+  if (!isOff) menu.push(menuItem(locking, () => attempt(locking, [name], lock, { isOwnPage: true })));
   if (machine.operations.includes("rename") && !isOff) menu.push(["Rename", "edit", () => open("rename")]);
   if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)
     menu.push(["Make a template", "storage", () => open("template")]);

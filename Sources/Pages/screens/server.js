@@ -213,6 +213,8 @@ function Hardware({ server }) {
         <${Facts}
           facts=${[
             ["Address", server.queryAddress],
+            ["Address for other servers", server.peerAddress],
+            ["Votes for the master", server.isVoter === undefined ? undefined : server.isVoter ? "Yes" : "No"],
             ["Agent", server.session?.agentVersion],
             ["In the pool since", html`<${Time} at=${server.joinedAt} />`],
             ["Roles", server.roles.join(", ")],

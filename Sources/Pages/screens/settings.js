@@ -9,6 +9,7 @@ import { Button, Card, Facts, Heading, IconButton, ProblemBox, Time, useReading 
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
+import { CertificateCard } from "./certificate.js";
 import { SecretDialog } from "./own-account.js";
 
 const lines = (text) =>
@@ -36,6 +37,7 @@ function SettingsDialog({ settings, onClose }) {
       overcommitRatio: Number(form.get("ratio")),
       voterLimit: Number(form.get("voters")),
       voterReplacementSeconds: Number(form.get("replacement")),
+      voters: form.get("chosen").split(/[\s,]+/).filter(Boolean),
     };
     const paths = Object.entries({ release, unrelease }).filter(([, found]) => found.length);
     return request("PATCH", "/pool/settings", {
@@ -54,6 +56,12 @@ function SettingsDialog({ settings, onClose }) {
         data-focus
       />
       <${Field} label="Servers that vote" name="voters" value=${String(settings.voterLimit)} options=${["1", "3", "5", "7"]} />
+      <${Field}
+        label="Chosen voters"
+        name="chosen"
+        value=${settings.voters?.join(", ")}
+        help="The names of 1, 3, 5 or 7 servers. Leave it empty to let the pool choose."
+      />
       <${Field}
         label="Seconds until a silent voter is replaced"
         name="replacement"
@@ -139,7 +147,6 @@ export function SettingsScreen() {
   const [isChanging, change] = useState(false);
   const [theme, choose] = useState(readTheme);
   const canAct = mayAct(session, "administrator") && !view.obstacle;
-  const { value: authority } = useReading((signal) => get("/pool/authority", { consistency: "stale" }, signal), 0);
   const settings = view.pool?.settings;
   const pick = (next) => {
     setTheme(next);
@@ -177,7 +184,8 @@ export function SettingsScreen() {
           <${Facts}
             facts=${[
               ["Virtual CPUs for each CPU", settings.overcommitRatio],
-              ["Servers that vote", `at most ${settings.voterLimit}`],
+              ["Servers that vote", settings.voters?.join(", ") ?? `at most ${settings.voterLimit}`],
+              ["Voters now", view.list("servers").filter((server) => server.isVoter).map((server) => server.name).join(", ")],
               ["A silent voter is replaced after", duration(settings.voterReplacementSeconds * 1000)],
               ["User disk paths", settings.releasedPaths?.join(", ") || "None"],
               ["Pool", html`<code>${view.pool.id}</code>`],
@@ -186,20 +194,7 @@ export function SettingsScreen() {
         <//>
       `}
       <${JoinTokens} canAct=${canAct} index=${view.index} />
-      <${Card} title="Certificate">
-        <p>Browsers warn about these pages until they trust the pool's authority.</p>
-        ${authority && html`
-          <a
-            class="button"
-            download="ovm-authority.pem"
-            href=${`data:application/x-pem-file,${encodeURIComponent(authority.certificate)}`}>
-            Download the certificate
-          </a>
-        `}
-        <p class="note">
-          <a href="/ui/licences">Licences</a>
-        </p>
-      <//>
+      <${CertificateCard} canAct=${canAct} index=${view.index} />
     </div>
     ${isChanging && html`<${SettingsDialog} settings=${settings} onClose=${() => change(false)} />`}
   `;

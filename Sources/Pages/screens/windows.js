@@ -5,6 +5,7 @@ import { get, part } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { machineStatus } from "../base/words.js";
 import { Button, useStyleSheet } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 import { Icon, Status } from "../components/icon.js";
 
@@ -172,7 +173,7 @@ export function DisplayScreen({ name }) {
   };
   return html`
     <${Frame} name=${name} kind="display" state=${state} place=${place}>
-      <${Button} kind="small" onClick=${() => connection.current.screen?.sendCtrlAltDel()}>
+      <${Button} kind="small" onClick=${() => attempt("ctrl-alt-del", [name], () => connection.current.screen?.sendCtrlAltDel())}>
         Ctrl Alt Del
       <//>
       <${Button} kind="small" onClick=${() => open("text")}>

@@ -1,0 +1,49 @@
+// The certificate that browsers get: the organisation's own one, or one from the pool's authority.
+import { html, useState } from "../base/preact.js";
+import { get, request } from "../base/api.js";
+import { Button, Card, Facts, Time, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Field, FormDialog } from "../components/dialog.js";
+
+function CertificateDialog({ onClose }) {
+  const submit = (form) => request("PUT", "/pool/certificate", { body: { chain: form.get("chain"), privateKey: form.get("key") } });
+  return html`
+    <${FormDialog} title="Certificate of your organisation" action="Use it" onClose=${onClose} onSubmit=${submit}>
+      <${Field} label="Certificate chain" name="chain" rows="6" required data-focus help="As PEM: first the certificate, then its issuers." />
+      <${Field} label="Private key" name="key" rows="4" required autocomplete="off" help="As PEM, without a passphrase." />
+    <//>
+  `;
+}
+
+export function CertificateCard({ canAct, index }) {
+  const [isSetting, set] = useState(false);
+  const { value: authority } = useReading((signal) => get("/pool/authority", { consistency: "stale" }, signal), 0);
+  const { value: own } = useReading((signal) => get("/pool/certificate", { consistency: "stale" }, signal), "certificate", index);
+  const names = own?.names.join(", ");
+  const remove = () => attempt("remove-certificate", [names], () => request("DELETE", "/pool/certificate"));
+  return html`
+    <${Card}
+      title="Certificate"
+      actions=${
+        canAct && html`
+          <${Button} kind="small" onClick=${() => set(true)}>${names ? "Replace" : "Use your own"}<//>
+          ${names && html`<${Button} kind="small" onClick=${remove}>Remove<//>`}
+        `
+      }>
+      ${names ? html`
+        <${Facts} facts=${[["Names", names], ["Valid until", html`<${Time} at=${own.expiresAt} />`]]} />
+      ` : html`
+        <p>Browsers warn about these pages until the pool has a certificate of your organisation, or until they trust its authority.</p>
+      `}
+      ${authority && !names && html`
+        <a class="button" download="ovm-authority.pem" href=${`data:application/x-pem-file,${encodeURIComponent(authority.certificate)}`}>
+          Download the certificate
+        </a>
+      `}
+      <p class="note">
+        <a href="/ui/licences">Licences</a>
+      </p>
+      ${isSetting && html`<${CertificateDialog} onClose=${() => set(false)} />`}
+    <//>
+  `;
+}
