@@ -318,4 +318,16 @@ struct FailoverClientTests {
         let data = (try? APIJSON.encode(document)).map { String(decoding: $0, as: UTF8.self) } ?? ""
         return (id.map { "id: \($0)\n" } ?? "") + "event: vm-placed\ndata: \(data)\n\n"
     }
+
+    @Test("a refusal of a repeated write that comes before the lookup of its key leaves the outcome unknown")
+    func keepsDoubtAfterRefusal() async throws {
+        let forbidden = StandInReply.answer(status: 403, body: Self.problem(.forbidden, "The account is locked."))
+        let server = try await StandInServer(pool) { _, count in count == 0 ? .hangUp : forbidden }
+        let client = try client(of: [server])
+
+        let error = await #expect(throws: ClientError.self) { try await client.send(.keyed(.POST, "/v1/vms")) }
+
+        #expect(error?.exitCode == 4)
+        try await close(client, server)
+    }
 }

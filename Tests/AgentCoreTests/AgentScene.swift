@@ -139,11 +139,11 @@ struct AgentScene {
         return taken
     }
 
-    /// Submits a command as the administrator, and returns its outcome.
-    mutating func submit(_ command: PoolCommand) throws -> CommandOutcome {
+    /// Submits a command, and returns its outcome.
+    mutating func submit(_ command: PoolCommand, by principal: Principal = Self.admin) throws -> CommandOutcome {
         let client = ClientRequestID(nextClient)
         nextClient += 1
-        step(.submit(client, command, principal: Self.admin, reason: "", idempotency: nil))
+        step(.submit(client, command, principal: principal, reason: "", idempotency: nil))
         for effect in effects {
             if case .answerWrite(client, .outcome(let outcome, _)) = effect { return outcome }
         }

@@ -144,4 +144,22 @@ struct DeathTests {
         #expect(!wasHalted && next.core.isHalted)
         #expect(next.halts.first?.contains("was removed from the pool") == true)
     }
+
+    @Test("a server that hears of its removal destroys the pool's domains, and only then retires its data directory")
+    func leavesAfterDismissal() throws {
+        var (scene, _) = try Self.running()
+        let foreign = DomainReport(
+            domain: 3, name: "other", uuid: UniqueIdentifier(high: 6, low: 6), state: .running, memory: Mebibytes(512), ownership: nil)
+        scene.domains.append(foreign)
+        scene.elapse(.seconds(2))
+
+        scene.step(.dismissed(by: ServerID(2)))
+        let (operations, wasHalted) = (scene.takeOperations(), scene.core.isHalted)
+        scene.domains = [foreign]
+        for operation in operations { scene.step(.operationEnded(operation.id, .done)) }
+        scene.answerListings()
+
+        #expect(operations.map(\.operation) == [.destroy(domain: 1)] && !wasHalted)
+        #expect(scene.effects.contains { if case .retire = $0 { true } else { false } })
+    }
 }

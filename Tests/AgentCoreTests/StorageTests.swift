@@ -201,4 +201,27 @@ struct StorageTests {
         #expect(before == .uploadPaused)
         #expect(phase() == .receiving)
     }
+
+    @Test("one user gets half of the places, and all users together leave one for managers")
+    func sharesPlaces() throws {
+        var scene = try Self.scene()
+        let repository = try #require(RepositoryName("main"))
+        var begun: [Int] = []
+        for name in ["sara", "leo"] {
+            guard
+                case .done(.account(let id)) = try scene.submit(
+                    .createAccount(AccountDefinition(name: name, role: .user, token: try AgentScene.digest(UInt8(40 + name.count)))))
+            else { throw AgentScene.NoAnswer() }
+            for number in 0..<4 {
+                let disk = VolumeDefinition(
+                    name: try #require(VolumeName("\(name)\(number)")), kind: .disk, repository: .named(repository),
+                    origin: .empty(Mebibytes(1)))
+                _ = try scene.submit(.createVolume(disk), by: .operator(name: name, account: id, token: nil))
+            }
+            begun.append(Self.take(&scene).count)
+        }
+        _ = try Self.create("urgent", in: &scene)
+
+        #expect(begun == [2, 1] && Self.take(&scene).count == 1)
+    }
 }

@@ -55,4 +55,37 @@ struct MovedServerTests {
         for agent in returned { #expect(try pool.scene.end(of: agent).status == 1) }
         #expect(throws: EnvironmentError.self) { try RunCounter(of: DataDirectory(pool.directory("bravo"))).beginRun(server: "bravo") }
     }
+
+    @Test("`pool recover` refuses while a server without a vote answers")
+    func asksLearners() throws {
+        for name in names { try pool.start(name) }
+        try pool.scene.eventually("the choice") { try ovm("pool set --voters alpha").status == 0 }
+        try pool.scene.eventually("one voter") { try ovm("server ls -o json").output.matches(of: /"isVoter" ?: ?true/).count == 1 }
+        for name in ["alpha", "bravo"] { pool.kill(name) }
+        let recover = ["pool", "recover", "--data", pool.directory("bravo"), "--no-start", "--yes", "demo"]
+
+        let refused = try pool.scene.run(recover)
+        pool.kill("charlie")
+
+        #expect(refused.status == 1 && refused.errors.contains("charlie"), "\(refused)")
+        #expect(try pool.scene.run(recover).status == 0)
+    }
+
+    @Test("after a move, root's commands find the server, and `pool recover` asks the new addresses")
+    func followsMove() throws {
+        let ports = try BootstrapTests.ports()
+        func move(_ name: String, _ words: String...) throws -> Int32 {
+            try pool.scene.run(["agent", "set-address", "--data", pool.directory(name)] + words).status
+        }
+        #expect(try move("bravo", "--peer", "alpha=127.0.0.300") != 0 && move("bravo", "224.0.0.1") != 0)
+        try #require(try move("alpha", ports[0], "--query", ports[1]) == 0 && move("bravo", "--peer", "alpha=\(ports[0])") == 0)
+        try pool.start("alpha")
+        try pool.scene.eventually("alpha to answer") {
+            try pool.scene.run("server", "ls", "--pool", "\(pool.directory("alpha"))/pool.json").output.contains("bravo")
+        }
+
+        let recovered = try pool.scene.run("pool", "recover", "--data", pool.directory("bravo"), "--no-start", "--yes", "demo")
+
+        #expect(recovered.status == 1 && recovered.errors.contains(ports[0]), "\(recovered)")
+    }
 }

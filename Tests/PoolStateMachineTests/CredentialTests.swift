@@ -37,10 +37,11 @@ struct CredentialTests {
             .account(.named("root"), .setPassword(Self.password(1))),
             .account(.named("root"), .setExternalIdentity(ExternalIdentity(issuer: "https://login", subject: "anna"))),
             .createToken(JoinToken(secret: PoolScene.digest(75), roles: .all, lifetimeMilliseconds: 60_000)),
+            .account(.named("anna"), .setExpiry(lifetimeMilliseconds: nil)),
         ]
     }
 
-    @Test("an old session and a token with an end are refused", arguments: [true, false], 0..<7)
+    @Test("an old session and a token with an end are refused", arguments: [true, false], 0..<8)
     mutating func refusesLonger(isSession: Bool, position: Int) {
         let caller = shortToken(isSession: isSession)
         if isSession { scene.clock += Self.hour }
@@ -49,7 +50,7 @@ struct CredentialTests {
         #expect(scene.apply(add(80, lifetime: Self.hour), by: caller) == .done(.none))
     }
 
-    @Test("a session that has just begun is a fresh login", arguments: 0..<7)
+    @Test("a session that has just begun is a fresh login", arguments: 0..<8)
     mutating func acceptsFreshLogin(position: Int) {
         let caller = shortToken(isSession: true)
 
@@ -85,5 +86,19 @@ struct CredentialTests {
         let theft = PoolCommand.machine(.numbered(pool.till), .assign(owner: nil, group: .numbered(pool.lab)))
         expectRefused(storage.scene.apply(theft, by: pool.sara), .machineNotFound)
         expectRefused(storage.scene.apply(.volume(try StorageScene.reference("ledger"), .delete), by: pool.sara), .volumeNotFound)
+    }
+
+    @Test("a token makes no token with a higher scope")
+    mutating func keepsScope() throws {
+        let ben = try scene.createAccount("ben").id
+        func token(_ number: UInt64, _ scope: OperatorRole) -> PoolCommand {
+            .account(.numbered(ben), .addToken(NewAccountToken(digest: PoolScene.digest(number), scope: scope)))
+        }
+        scene.apply(token(90, .user))
+        let caller = Principal.operator(name: "ben", account: ben, token: scene.state.appliedIndex)
+
+        expectRefused(scene.apply(token(91, .administrator), by: caller), .notAllowed)
+        expectRefused(scene.apply(.replaceToken(ben, PoolScene.digest(92)), by: caller), .notAllowed)
+        #expect(scene.apply(token(93, .user), by: caller) == .done(.none))
     }
 }

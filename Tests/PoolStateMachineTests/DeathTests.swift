@@ -254,4 +254,15 @@ struct DeathTests {
         #expect(try pool.machine.cause.contains(command))
         #expect(waiting?.contains(command) == true)
     }
+
+    @Test("a dead server is no chosen voter any more")
+    func endsChoice() throws {
+        var scene = try PoolScene(servers: 3)
+        try #require(scene.apply(.changeSettings(PoolSettingsChange(voters: [.numbered(PoolScene.two)]))) == .done(.none))
+        scene.reach(PoolScene.two, false)
+
+        scene.apply(.declareDead(server: PoolScene.two, session: SessionNumber(1)))
+
+        #expect(scene.state.settings.voters.isEmpty)
+    }
 }

@@ -197,6 +197,10 @@ struct IdempotencyTests {
         expectRefused(write(199_999, at: start + 59_999), .tooManyRequests)
         expectRefused(write(0, at: start + 59_999, hasKey: false), .machineNotFound)
         #expect(scene.state.parts.idempotencyKeys == full.parts.idempotencyKeys)
+        // Another account is not locked out.
+        var shared = scene
+        let other = try shared.createAccount("other", .manager).principal
+        expectRefused(shared.apply(.deleteMachine(VirtualMachineID(9)), by: other, key: key(1)), .machineNotFound)
         // After a clock was ahead, pool time stands still. It then tells nothing about the age of a key.
         let before = scene
         expectRefused(write(199_998, at: start - 2), .machineNotFound)

@@ -78,6 +78,8 @@ import Testing
 
     private static func votersFollow(_ scene: PoolSimulation) -> Bool {
         let active = scene.state.activeServers.count
+        let chosen = scene.state.settings.voters
+        guard chosen.isEmpty else { return scene.checks.configuration.voters == chosen.sorted() }
         let limit = min(scene.state.settings.voterLimit, active)
         let wanted = limit <= 2 ? limit : (limit - 1) / 2 * 2 + 1
         return !scene.checks.configuration.isJoint && scene.checks.configuration.voters.count == wanted

@@ -35,6 +35,9 @@ struct HostAccessTests {
 
         #expect(try configuration(paths).settings.hostSettings(addedTo: former) == ["kernel", "ramdisk"])
         #expect(former.hostSettings(addedTo: former) == [])
+        var hardware = former
+        hardware.domainType = .hardwareVirtualized
+        #expect(hardware.hostSettings(addedTo: former) == ["kernel", "ramdisk"])
     }
 
     @Test("the settings of one device are those of its element")

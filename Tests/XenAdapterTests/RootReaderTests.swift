@@ -14,6 +14,7 @@ struct RootReaderTests {
             "type = 'hvm'\ndm_restrict = 0", "type = 'hvm'\ndisk = ['file:/OVS/a,xvda,w!']",
             "type = 'hvm'\ndisk = ['vdev=xvda,backendtype=qdisk,target=/OVS/a']", "disk = ['file:/OVS/a,xvda,w!']",
             "disk = ['file:/OVS/a,xvda,w']\nvfb = ['type=vnc']", "disk = ['file:/OVS/a,xvda,w']\nbootloader = 'pygrub'",
+            "vfb = ['type=vnc']", "bootloader = 'pygrub'\nfirmware = 'bios'",
         ])
     func findsReaders(lines: String) throws { #expect(try readers(lines) == 1) }
 

@@ -15,6 +15,8 @@ package final class WebCredential: @unchecked Sendable {
         case wrongOrder
         case noNames
         case weak
+        /// Browsers refuse the purpose of the certificate, or the curve of its key.
+        case notForBrowsers
     }
 
     /// - Parameters:
@@ -32,6 +34,7 @@ package final class WebCredential: @unchecked Sendable {
         guard isInOrder, chain.count <= Certificate.countLimit else { throw .wrongOrder }
         guard X509_check_private_key(leaf.handle, key) == 1 else { throw .otherKey }
         guard !names.isEmpty else { throw .noNames }
+        guard X509_check_purpose(leaf.handle, X509_PURPOSE_SSL_SERVER, 0) == 1, hasUsualCurve else { throw .notForBrowsers }
         let context = SSL_CTX_new(TLS_method())
         defer { SSL_CTX_free(context) }
         SSL_CTX_set_security_level(context, TLSContext.securityLevel)
@@ -56,6 +59,15 @@ package final class WebCredential: @unchecked Sendable {
         }
         SSL_certs_clear(ssl)
         return withIssuers { SSL_use_cert_and_key(ssl, chain[0].handle, key, $0, 1) }
+    }
+
+    /// True also for a key without a curve.
+    private var hasUsualCurve: Bool {
+        var (name, length) = ([CChar](repeating: 0, count: 80), 0)
+        guard EVP_PKEY_is_a(key, "EC") == 1 else { return true }
+        guard EVP_PKEY_get_group_name(key, &name, 80, &length) == 1 else { return false }
+        return ["prime256v1", "secp384r1", "secp521r1"].contains(
+            String(decoding: name.prefix(length).map(UInt8.init(bitPattern:)), as: UTF8.self))
     }
 
     private func withIssuers(_ body: (OpaquePointer) -> Int32) -> Int32 {

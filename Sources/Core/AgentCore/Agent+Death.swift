@@ -13,6 +13,16 @@ extension Agent {
         reconciler.destroy(death.ended, of: identity.pool, at: now.monotonic, settings.operations, &effects)
     }
 
+    /// Takes the session out of a declaration of death if this master hears the server, so that the state machine refuses it.
+    ///
+    /// The log cannot show every sign of life. An agent opens no session while its hypervisor hangs, or while it cannot apply the log.
+    func witnessed(_ entry: PoolEntry) -> PoolEntry {
+        guard case .server(let reference, .declareDead) = entry.command, let id = state.member(reference)?.id else { return entry }
+        let isHeard = duties.lastHeard[id].map { now.monotonic - $0 < settings.unreachableAfter && !relays.wasLost(id, since: $0) }
+        guard id == identity.server ? session.number == nil : isHeard == true else { return entry }
+        return entry.replacingCommand(.server(reference, .declareDead(.none)))
+    }
+
     /// Whether such a domain still exists, or may exist because the hypervisor has not listed its domains yet.
     var hasGivenAway: Bool {
         guard let death = state.death(ofBoot: identity.boot), !death.ended.isEmpty else { return false }
@@ -48,8 +58,9 @@ extension Agent {
         effects.append(
             .retire(
                 """
-                This server (\(name(identity.server))) was removed from the pool, as server \(name(member)) reports. It no longer runs \
-                virtual machines of the pool. To use the server again, run `ovm pool join` with an empty data directory.
+                This server (\(name(identity.server))) is out of the pool, as server \(name(member)) reports. It no longer runs virtual \
+                machines of the pool. If `ovm server ls` still lists the server, run `ovm server remove \(name(identity.server))`. To use \
+                the server again, run `ovm pool join` with an empty data directory.
                 """))
     }
 }

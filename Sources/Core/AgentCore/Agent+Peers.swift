@@ -201,5 +201,5 @@ extension PeerDescription {
 
 extension StoredPool {
     /// The names of the servers that the stored log has as members.
-    package var serverNames: [ServerName] { preview.activeServers.map(\.name) }
+    package var servers: [Server] { preview.activeServers }
 }

@@ -21,6 +21,9 @@ struct RelayTable: Sendable {
 
     func hasGap(to peer: ServerID) -> Bool { gaps[peer] != nil }
 
+    /// Whether the connection has ended at this instant or later.
+    func wasLost(_ peer: ServerID, since instant: MonotonicInstant) -> Bool { gaps[peer].map { $0.since >= instant } ?? false }
+
     mutating func lost(_ peer: ServerID, at now: MonotonicInstant) {
         if gaps[peer] == nil { gaps[peer] = Gap(since: now) }
     }

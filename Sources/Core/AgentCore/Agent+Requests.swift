@@ -62,7 +62,7 @@ extension Agent {
             requests.writes[sequence]?.wasSent = true
             let token = requests.makeToken()
             requests.proposals[token] = sequence
-            let entry = timed(entry, from: identity.server, &effects)
+            let entry = timed(witnessed(entry), from: identity.server, &effects)
             drive(.propose(entry, size: entry.approximateSize, token: token), &effects)
             requests.proposals[token] = nil
         } else if let leader = status.leader {
@@ -116,7 +116,7 @@ extension Agent {
             return
         }
         let token = requests.makeToken()
-        let entry = timed(entry, from: sender, &effects)
+        let entry = timed(witnessed(entry), from: sender, &effects)
         let refusals = raft.step(.propose(entry, size: entry.approximateSize, token: token), at: now.monotonic)
         let isRefused = refusals.contains { if case .proposalRefused = $0 { true } else { false } }
         carry(refusals, &effects)

@@ -114,63 +114,22 @@ extension Agent {
         let active = state.activeServers.map(\.id)
         guard !active.isEmpty else { return }
         let present = raft.configuration
-        let voters = wantedVoters(active: active, present: present)
+        let choice = VoterChoice(
+            master: identity.server, state.settings, silence: { duties.silence(of: $0, at: now.monotonic) }, among: active
+        ) {
+            raft.isCaughtUp($0) && $1 < settings.unreachableAfter
+        }
+        let voters = choice.voters(present: present)
         let learners = active.filter { !voters.contains($0) }
         guard voters != present.voters || learners != present.learners else { return }
         // If too few of the new voters follow the log, they cannot commit the change, and the pool stops. Example: one of three servers has
         // died, and an operator removes another one.
-        let following = voters.filter { $0 == identity.server || isFollowing($0) }
-        guard following.count * 2 > voters.count else { return }
+        guard choice.haveMajority(voters) else { return }
         duties.isMembershipChanging = true
         let token = requests.makeToken()
         let answers = raft.step(.changeConfiguration(voters: voters, learners: learners, token: token), at: now.monotonic)
         if answers.contains(where: { if case .proposalRefused = $0 { true } else { false } }) { duties.isMembershipChanging = false }
         carry(answers, &effects)
-    }
-
-    /// Chooses the voters: all servers if there are at most two, otherwise the largest odd number within the limit. Present voters stay,
-    /// and servers that have caught up take the free places.
-    private func wantedVoters(active: [ServerID], present: RaftConfiguration) -> [ServerID] {
-        let chosen = state.settings.voters
-        // The choice of an administrator counts as a whole. Until each new voter has the log, the present ones stay.
-        guard chosen.isEmpty else {
-            return chosen.allSatisfy { present.voters.contains($0) || isFollowing($0) } ? chosen : present.voters.filter(active.contains)
-        }
-        let limit = min(state.settings.voterLimit, active.count)
-        let count = limit <= 2 ? limit : (limit % 2 == 1 ? limit : limit - 1)
-        var voters = present.voters.filter(active.contains)
-        var spare = active.filter { !voters.contains($0) && isFollowing($0) }[...]
-        if let lost = voters.first(where: isLost), let replacement = spare.first {
-            voters.removeAll { $0 == lost }
-            voters.append(replacement)
-            spare = spare.dropFirst()
-        }
-        while voters.count < count, let next = spare.popFirst() { voters.append(next) }
-        // Four voters survive no more failures than three. So a single new server waits for another one before both become voters.
-        if voters.count > 2, voters.count % 2 == 0, voters.count < count, let last = voters.last, !present.voters.contains(last) {
-            voters.removeLast()
-        }
-        return (voters.count > count ? staying(of: voters, count) : voters).sorted()
-    }
-
-    /// Chooses the voters that stay if there are too many. If these would lack a working majority, all present voters stay.
-    private func staying(of voters: [ServerID], _ count: Int) -> [ServerID] {
-        // This server stays, because an election would have to replace the leader. Servers that do not follow the log lose their vote
-        // first. Otherwise the pool might have to wait for dead voters.
-        let others = voters.filter { $0 != identity.server }.sorted()
-        let following = voters.filter { $0 == identity.server } + others.filter(isFollowing)
-        guard min(following.count, count) * 2 > count else { return voters }
-        return Array((following + others.filter { !isFollowing($0) }).prefix(count))
-    }
-
-    /// Whether a server sends messages and has nearly the whole log.
-    private func isFollowing(_ server: ServerID) -> Bool {
-        raft.isCaughtUp(server) && duties.silence(of: server, at: now.monotonic) < settings.unreachableAfter
-    }
-
-    /// Whether a voter has been silent for so long that another server must replace it. The limit is a setting of the pool.
-    private func isLost(_ server: ServerID) -> Bool {
-        server != identity.server && duties.silence(of: server, at: now.monotonic) >= state.settings.voterReplacement
     }
 
     /// Returns the command that raises the format version, if all members support a newer one.

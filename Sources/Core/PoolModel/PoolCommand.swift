@@ -125,6 +125,13 @@ package final class PoolEntry: Hashable, Sendable {
         self.expected = expected
     }
 
+    /// Returns the same entry with another command.
+    package func replacingCommand(_ command: PoolCommand) -> PoolEntry {
+        PoolEntry(
+            command: command, principal: principal, proposedAt: proposedAt, reason: reason, request: request, idempotency: idempotency,
+            expected: expected)
+    }
+
     /// Returns the same entry with the time of another clock.
     package func proposed(at time: PoolTime) -> PoolEntry {
         PoolEntry(

@@ -54,6 +54,7 @@ package enum MemberRequest: Hashable, Sendable {
     case maintenance(isOn: Bool)
     /// Declares that the server is off. Its virtual machines may then start on other servers. The session is the server's last one, as the
     /// operator knows it. The request is refused if the server has opened another session since, or if it still reports to the pool.
+    /// A master that hears the server's agent replaces the session with `none`, which is always refused.
     case declareDead(SessionNumber)
     /// Takes the server out of the pool for good. Refused while virtual machines are placed there.
     case remove

@@ -7,9 +7,11 @@ struct BridgeShare {
     private let machine: VirtualMachineID
     private let tenant: Tenant
 
-    /// Nil for a machine of a manager or an administrator, which may reserve the whole rate.
+    /// Nil for a machine of a manager or an administrator outside the groups, which may reserve the whole rate. In a group, users can
+    /// change it.
     init?(of machine: VirtualMachine, in state: PoolState) {
-        guard let tenant = state.tenant(limiting: ObjectOwners(owner: machine.owner, group: machine.group)) else { return nil }
+        let ofGroup = machine.group.flatMap { Tenant(owner: nil, group: $0) }
+        guard let tenant = ofGroup ?? state.tenant(limiting: ObjectOwners(owner: machine.owner, group: nil)) else { return nil }
         machines = state.machines
         self.machine = machine.id
         self.tenant = tenant

@@ -23,11 +23,13 @@ enum CredentialRule {
             }
             lifetime = nil
         case .createAccount(let new): lifetime = new.lifetimeMilliseconds
+        case .account(_, .setExpiry(let new)): lifetime = new
         // A server that joins stays in the pool.
         case .account(_, .replaceToken), .account(_, .setPassword(.some)), .account(_, .setExternalIdentity(.some)), .createToken:
             lifetime = nil
         default: return
         }
+        try checkScope(of: command, showing: token)
         guard let token, let end = token.expiry else { return }
         let rest = end.time.milliseconds - now.milliseconds
         if let lifetime, lifetime <= rest { return }
@@ -37,6 +39,19 @@ enum CredentialRule {
             """
             This change gives access for longer than your \(token.isSession ? "login session" : "token") lasts, so it needs a fresh login. \
             Log in again (`ovm login`), then repeat the change within \(PoolLimits.freshLogin.components.seconds / 60) minutes.
+            """)
+    }
+
+    /// A token with a low scope must not make a credential that gains more when its account gets a higher role.
+    private static func checkScope(of command: PoolCommand, showing token: AccountToken?) throws(Refused) {
+        guard let token, case .account(_, let request) = command else { return }
+        let scope: OperatorRole = if case .addToken(let new) = request { new.scope } else { .administrator }
+        guard scope > token.scope else { return }
+        throw Refused(
+            .notAllowed,
+            """
+            Your token has the scope `\(token.scope.word)`, so it cannot create a credential with a higher one. Create a token with \
+            `--scope \(token.scope.word)`, or log in with `ovm login`.
             """)
     }
 }

@@ -12,7 +12,7 @@ extension PoolState {
 
     mutating func declareDead(_ id: ServerID, _ session: SessionNumber, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let server = try activeServer(id)
-        guard server.session == session, let boot = server.boot else {
+        guard server.session == session || session == .none, let boot = server.boot else {
             throw Refused(
                 .staleSession,
                 """
@@ -21,7 +21,7 @@ extension PoolState {
                 """)
         }
         guard server.death == nil else { return .none }
-        guard server.obstacle == nil || !server.isReachable else {
+        guard directory[id].isHeard || session != .none && (server.obstacle == nil || !server.isReachable) else {
             throw Refused(
                 .serverAlive,
                 """
@@ -56,8 +56,16 @@ extension PoolState {
         endPlacements(on: id, "was declared dead", formerFacts: server.facts, entry)
         leaveImages(to: id, "was declared dead", entry)
         setStrays(of: id, to: [], entry)
+        endChoice(ofVoter: id, "declared dead", entry)
         moveJobs(from: id, entry)
         return .none
+    }
+
+    /// Lets the pool choose its voters again, if an administrator had chosen this server.
+    mutating func endChoice(ofVoter id: ServerID, _ fate: String, _ entry: PoolEntry) {
+        guard settings.voters.contains(id) else { return }
+        (settings.voters, settings.changedAt) = ([], appliedIndex)
+        note(entry, .pool, pool?.name ?? "", .settingChanged, "A chosen voter was \(fate), so the pool chooses its voters again.")
     }
 
     /// All placements, incoming migrations and leftovers on a server: the pool's domains that may exist there.

@@ -308,10 +308,7 @@ extension PoolState {
             store(machine)
         }
         note(entry, .server, server.name.text, .serverRemoved, "Server \(server.name) was removed from the pool.")
-        if settings.voters.contains(id) {
-            (settings.voters, settings.changedAt) = ([], appliedIndex)
-            note(entry, .pool, pool?.name ?? "", .settingChanged, "A chosen voter was removed, so the pool chooses its voters again.")
-        }
+        endChoice(ofVoter: id, "removed", entry)
         moveJobs(from: id, entry)
         return .none
     }

@@ -106,9 +106,10 @@ extension PoolState {
         }
         if let only = job.onlyServer { return "The task is waiting for server \(directory[only].name)." }
         let workers = activeServers.filter { $0.roles.contains(.utility) }
-        if workers.allSatisfy(\.isInMaintenance), let first = workers.map(\.name).min() {
+        if workers.allSatisfy({ $0.isInMaintenance || !$0.isSessionOpen }), let first = workers.filter(\.isInMaintenance).map(\.name).min()
+        {
             return """
-                The task needs a server with the role `utility`, but all such servers are in maintenance. \
+                The task needs a server with the role `utility`, but all such servers are in maintenance or stopped. \
                 An account with the role `manager` can end the maintenance: `ovm server maintenance off \(first)`.
                 """
         }

@@ -123,6 +123,7 @@ package struct RaftStatus: Hashable, Sendable {
 /// The times and limits of a Raft node.
 package struct RaftSettings: Hashable, Sendable {
     /// The most entries that the owner applies in one piece, and the pause before the next piece. Messages are read during the pause.
+    /// A piece has fewer entries if they are costly.
     package var applyEntries = 128
     package var applyPause: Duration = .microseconds(500)
     /// The time between two heartbeats of a leader.

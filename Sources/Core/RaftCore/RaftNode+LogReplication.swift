@@ -305,11 +305,11 @@ extension RaftNode {
         if let nextHandOut, now < nextHandOut { return }
         nextHandOut = nil
         guard restoring == nil, handedOutIndex < commitIndex else { return }
-        guard !log.isOnlyOnDisk(handedOutIndex.next) else { return readEntries(from: handedOutIndex.next) }
-        let last = min(commitIndex, handedOutIndex.advanced(by: settings.applyEntries))
-        let entries = log.entries(from: handedOutIndex.next, through: last)
-        handedOutIndex = last
-        if last < commitIndex { nextHandOut = now + settings.applyPause }
+        guard !log.isOnlyOnDisk(handedOutIndex.next) else { return readEntries(from: handedOutIndex.next, atMost: settings.applyEntries) }
+        let due = log.entries(from: handedOutIndex.next, through: min(commitIndex, handedOutIndex.advanced(by: settings.applyEntries)))
+        let entries = due.piece(of: settings.applyEntries)
+        handedOutIndex = handedOutIndex.advanced(by: entries.count)
+        if handedOutIndex < commitIndex { nextHandOut = now + settings.applyPause }
         effects.append(.apply(entries))
     }
 

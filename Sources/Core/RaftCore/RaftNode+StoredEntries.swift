@@ -11,9 +11,10 @@ extension RaftNode {
     }
 
     /// Requests the entries from `first` on that are only on the disk. A request that is under way is not repeated.
-    mutating func readEntries(from first: LogIndex) {
+    mutating func readEntries(from first: LogIndex, atMost count: Int? = nil) {
         guard requestedEntries.insert(first).inserted else { return }
-        effects.append(.readEntries(from: first, through: log.firstIndexInMemory.previous))
+        let last = log.firstIndexInMemory.previous
+        effects.append(.readEntries(from: first, through: count.map { min(last, first.advanced(by: $0 - 1)) } ?? last))
     }
 
     /// Uses entries that were read from the disk.
@@ -44,7 +45,7 @@ extension RaftNode {
     /// Gives the owner the committed ones of these entries, if they are the next ones. Then continues with the entries after them.
     private mutating func handOut(stored entries: [RaftEntry]) {
         guard restoring == nil, entries.first?.index == handedOutIndex.next else { return }
-        let committed = Array(entries.prefix { $0.index <= commitIndex })
+        let committed = Array(entries.prefix { $0.index <= commitIndex }).piece(of: settings.applyEntries)
         guard let last = committed.last else { return }
         handedOutIndex = last.index
         effects.append(.apply(committed))

@@ -64,7 +64,12 @@ package struct PoolRecover: Sendable {
     /// Refuses to continue if another server answers, with or without a vote. Its virtual machines could then run twice.
     package func requireSilence(_ eventLoopGroup: any EventLoopGroup) async throws(SetupError) {
         for server in recovery.lostServers + recovery.lostVoters.filter(\.isRemoved) {
-            guard let address = NetworkAddress(server.peerAddress), await Self.answers(address, eventLoopGroup) else { continue }
+            // The log does not have the new address of a server that has moved while there was no master.
+            var answering: NetworkAddress?
+            for text in [server.peerAddress, configuration.movedPeers?[server.name.text]] {
+                if let address = text.flatMap({ NetworkAddress($0) }), await Self.answers(address, eventLoopGroup) { answering = address }
+            }
+            guard let address = answering else { continue }
             throw .invalid(
                 cause: "Server \(server.name) still answers at \(address). A recovery now could run its virtual machines twice.",
                 cure: """

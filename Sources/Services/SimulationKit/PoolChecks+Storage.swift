@@ -45,8 +45,8 @@ extension PoolChecks {
     /// A sentence about a storage task that has not ended although a server could do it, or about a file that belongs to nothing.
     func unsettledStorage(_ storage: SimulatedStorage) -> String? {
         for job in reference.storageJobs.values.sorted(by: { $0.id < $1.id }) {
-            // A server in maintenance gets no new tasks.
-            let isWaiting = job.server == nil && reference.activeServers.allSatisfy { $0.isInMaintenance || $0.death != nil }
+            // A server in maintenance gets no new tasks. Nor does a lost one, which may have been lost before its first session.
+            let isWaiting = job.server == nil && reference.activeServers.allSatisfy { $0.isInMaintenance || !$0.isSessionOpen }
             if !isWaiting { return "Storage task \(job.id) has not ended: \(reference.tasks[job.id]?.cause ?? "")" }
         }
         for path in storage.files.keys.sorted() where reference.volumes.at(path) == nil { return "The file \(path) belongs to no volume." }

@@ -160,7 +160,10 @@ struct PoolChecks {
 
     /// Checks a write that was acknowledged to a client against the committed log.
     func acknowledged(_ command: PoolCommand, _ outcome: CommandOutcome, at index: LogIndex) -> String? {
-        guard let entry = entry(at: index), case .command(let stored) = entry.content, stored.command == command else {
+        // A master that hears a server takes the session out of a declaration of its death.
+        let refused: PoolCommand? =
+            if case .server(let server, .declareDead) = command { .server(server, .declareDead(.none)) } else { nil }
+        guard let entry = entry(at: index), case .command(let stored) = entry.content, [command, refused].contains(stored.command) else {
             return "A write was acknowledged at index \(index), where it is not committed."
         }
         guard outcomes[Int(index.number) - 1] == outcome else {

@@ -200,6 +200,16 @@ extension PoolSimulation {
 
     /// Changes random settings within their ranges. The times are short, so that they pass during the simulation.
     private func settingsChange() -> PoolCommand {
+        if random.happens(100_000) {
+            let certificate = WebCertificate(
+                chain: [1], privateKey: [2], names: ["pool\(random.below(9)).example"], expiresAt: checks.reference.poolTime)
+            return .setCertificate(random.happens(700_000) ? certificate : nil)
+        }
+        if random.happens(200_000) {
+            let members = checks.reference.activeServers.map { MemberReference.numbered($0.id) }
+            return .changeSettings(
+                PoolSettingsChange(voters: Array(members.dropFirst(random.below(2)).prefix(random.choice([0, 0, 1, 3, 5]) ?? 0))))
+        }
         let isAboutVoters = random.happens(600_000)
         return .changeSettings(
             PoolSettingsChange(

@@ -94,8 +94,14 @@ extension PoolSimulation {
             let isWrong = plantedBug == .appliesDifferently && server.id == ServerID(2)
             let decoder: any PoolStateDecoding = isWrong ? WrongDecoding(coding: coding) : coding
             let stored = StoredPool(server.disk.stored, decoder: decoder, entriesInMemory: agentSettings.raft.entriesInMemory)
+            var own = agentSettings
+            // Now and then a server comes back with other addresses.
+            if server.run % 5 == 4 {
+                let host = "server\(server.id)-\(server.run)"
+                own.addresses = ServerAddresses(peer: "\(host):8899", query: "\(host):4443")
+            }
             var core = try Agent(
-                identity: identity, settings: agentSettings, stored: stored, decoder: decoder, encode: { WireEntryCoding().encode($0) },
+                identity: identity, settings: own, stored: stored, decoder: decoder, encode: { WireEntryCoding().encode($0) },
                 initialPeers: server.initialPeers,
                 facts: facts(of: server, seeing: stored.repositoryPlaces), seed: random.next(), now: server.clock.time(at: now))
             let effects = core.start()

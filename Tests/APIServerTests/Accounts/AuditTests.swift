@@ -177,4 +177,15 @@ struct AuditTests {
             audit.lines.last
                 == "unconfirmed-change account=operator/admin address=10.0.0.7 request=stopMachine path=/v1/vms/web01/stop")
     }
+
+    @Test("many refusals of one account are counted")
+    func countsRefusals() async throws {
+        let scene = try await scene()
+
+        for _ in 0..<APILimits.auditLines + 5 { _ = try await scene.send("POST", "/v1/vms/nothing/start") }
+        scene.service.audit.reportLeftOut()
+
+        #expect(audit.lines.count == APILimits.auditLines + 1)
+        #expect(audit.lines.last == "refusals-left-out account=operator/admin count=5")
+    }
 }

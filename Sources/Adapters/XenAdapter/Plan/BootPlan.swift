@@ -10,7 +10,8 @@ package struct BootPlan: Hashable, Sendable {
     package var bootloader: String?
     package var bootloaderArguments: [String]
 
-    init(_ settings: DomainSettings, type: PoolModel.DomainType, _ platform: PlatformPlan, keys: inout ConfigurationKeys) throws(XenRefusal)
+    init(_ settings: DomainSettings, type: PoolModel.DomainType, _ platform: PlatformPlan, mustBoot: Bool, keys: inout ConfigurationKeys)
+        throws(XenRefusal)
     {
         kernel = settings.kernel
         ramdisk = settings.ramdisk
@@ -21,6 +22,7 @@ package struct BootPlan: Hashable, Sendable {
         switch type {
         case .hvm: dropForHardware(&keys)
         case .pv, .pvh:
+            guard mustBoot else { return }
             // Inside the shim, a pvh domain runs a pv kernel.
             let isPVH = type == .pvh && platform.shim != true
             if let firmware = keys.text("firmware") {

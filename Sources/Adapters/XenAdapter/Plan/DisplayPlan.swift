@@ -30,6 +30,9 @@ package struct DisplayPlan: Hashable, Sendable {
     /// Whether only this server could reach the display.
     var isLocal: Bool { listen.map { $0.isEmpty || $0.hasPrefix("127.") || $0.hasPrefix("localhost") } ?? true }
 
+    /// Whether the vm.cfg chooses a port, with `vncdisplay` or at the end of `vnclisten`.
+    var hasNumber: Bool { number != nil || listen?.contains(":") == true }
+
     mutating func serve(at socket: String) {
         // libxl passes an address with a colon to QEMU as it is.
         if isLocal { (listen, number, findsUnused) = ("unix:\(socket)", nil, false) }

@@ -7,9 +7,12 @@ extension XenDomainPlan {
     ///
     /// This looks at the finished plan, because different keys have the same effect.
     ///
-    /// - Returns: words for people, as in `DomainSettings.hostSettings`. Empty if no domain can be built at all.
+    /// - Returns: words for people, as in `DomainSettings.hostSettings`. A machine that cannot boot has them too, because
+    /// an administrator may add the missing disk without a look at the rest.
     package static func rootReaders(of configuration: DomainConfiguration) -> [String] {
-        do throws(XenRefusal) { return try XenDomainPlan(trying: configuration).rootReaders } catch { return [] }
+        do throws(XenRefusal) { return try XenDomainPlan(trying: configuration, mustBoot: false).rootReaders } catch {
+            return ["an invalid vm.cfg"]
+        }
     }
 
     private var rootReaders: [String] {

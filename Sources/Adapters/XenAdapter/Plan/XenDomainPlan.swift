@@ -48,10 +48,11 @@ package struct XenDomainPlan: Hashable, Sendable {
     /// - Parameters:
     ///   - name: replaces the name in the configuration, just as `uuid` replaces its UUID.
     ///   - requirements: replace the memory and virtual CPUs in the configuration.
+    ///   - mustBoot: false plans the devices also if no domain can be built. Nothing is thrown then.
     package init(
-        _ configuration: DomainConfiguration, name: String, uuid: UniqueIdentifier, requirements: MachineRequirements
+        _ configuration: DomainConfiguration, name: String, uuid: UniqueIdentifier, requirements: MachineRequirements, mustBoot: Bool = true
     ) throws(XenRefusal) {
-        try Self.refuseZeroBytes(in: configuration)
+        if mustBoot { try Self.refuseZeroBytes(in: configuration) }
         var settings = configuration.settings
         let type = requirements.domainType
         var keys = ConfigurationKeys(configuration, type: type)
@@ -61,7 +62,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         memory = MemoryPlan(requirements, keys: &keys)
         processors = ProcessorPlan(requirements, keys: &keys)
         platform = PlatformPlan(type: type, keys: &keys)
-        boot = try BootPlan(settings, type: type, platform, keys: &keys)
+        boot = try BootPlan(settings, type: type, platform, mustBoot: mustBoot, keys: &keys)
         disks = DiskPlan.all(settings.disks, keys: &keys)
         deviceModel = DeviceModelPlan(type: type, platform, disks, keys: &keys)
         settings.writeOutAddresses(requirements.interfaces.map(\.address))
@@ -69,9 +70,9 @@ package struct XenDomainPlan: Hashable, Sendable {
         let screens = DisplayPlan.all(keys: &keys)
         displays = type == .hvm ? [] : screens.all
         hardware = type == .hvm ? HardwarePlan(settings, screens: screens, keys: &keys) : nil
-        if let display = hardware?.display ?? displays.first, display.isLocal, display.number != nil, display.vnc != false {
+        if let display = hardware?.display ?? displays.first, display.isLocal, display.hasNumber, display.vnc != false {
             keys.warn(
-                keys.isSet("vncdisplay") ? "vncdisplay" : "vfb",
+                ["vncdisplay", "vnclisten"].first { keys.isSet($0) } ?? "vfb",
                 "The display number is ignored, because the display has no port. Open it with `ovm vm vnc`.")
         }
         warnings = keys.finish()
@@ -88,7 +89,7 @@ package struct XenDomainPlan: Hashable, Sendable {
     }
 
     /// Plans a domain with the values of a configuration alone.
-    init(trying configuration: DomainConfiguration) throws(XenRefusal) {
+    init(trying configuration: DomainConfiguration, mustBoot: Bool = true) throws(XenRefusal) {
         let settings = configuration.settings
         let type: PoolModel.DomainType =
             switch settings.domainType {
@@ -99,7 +100,8 @@ package struct XenDomainPlan: Hashable, Sendable {
         let requirements = MachineRequirements(
             domainType: type, memory: Mebibytes(settings.memoryMebibytes), virtualCPUs: settings.virtualCPUs,
             maximumMemory: Mebibytes(settings.maximumMemoryMebibytes), maximumVirtualCPUs: settings.maximumVirtualCPUs)
-        try self.init(configuration, name: settings.name, uuid: UniqueIdentifier(high: 0, low: 0), requirements: requirements)
+        try self.init(
+            configuration, name: settings.name, uuid: UniqueIdentifier(high: 0, low: 0), requirements: requirements, mustBoot: mustBoot)
     }
 
     /// Serves the display at a Unix socket, unless an administrator has given it an address on the network.

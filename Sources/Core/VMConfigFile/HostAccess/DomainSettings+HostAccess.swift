@@ -33,7 +33,8 @@ extension DomainSettings {
     private func bootAccess(addedTo former: DomainSettings?) -> [String] {
         var keys: [String] = []
         // With a boot loader, both paths lead into the guest's disk. Without it, the same paths lead into the server.
-        let chosen = former?.bootloader != nil && bootloader != former?.bootloader ? nil : former
+        // An hvm machine ignores its boot loader.
+        let chosen = former?.bootloader != nil && (bootloader != former?.bootloader || domainType != former?.domainType) ? nil : former
         if let kernel, kernel != chosen?.kernel, !XenFile.isKernel(kernel) { keys.append("kernel") }
         if ramdisk != nil, ramdisk != chosen?.ramdisk { keys.append("ramdisk") }
         if let bootloader, bootloader != former?.bootloader, !XenFile.isPygrub(bootloader) { keys.append("bootloader") }

@@ -1,3 +1,4 @@
+import APIClient
 import PoolSetup
 import APIDocuments
 import AgentCore
@@ -48,7 +49,7 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
             let former = try AgentConfiguration(directory)
             let lock = try directory.lock()
             defer { withExtendedLifetime(lock) {} }
-            let changed = try changed(former, among: try Self.serverNames(in: directory))
+            let changed = try changed(former, among: try Self.servers(in: directory))
             // Browsers and curl compare the address with the names in the certificate.
             let files = directory.authorityFiles
             let credential = try RenewableCredential(
@@ -56,6 +57,12 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
                 keyFile: directory.serverKey)
             let now = CertificateTime(secondsSinceEpoch: SystemClock().now().wall.milliseconds / 1_000)
             try credential.renew(at: now, names: [try NetworkAddress.required(changed.queryAddress).host, "localhost"])
+            // Root's commands on this server find the pool by this file.
+            var file = try PoolFile(path: directory.poolFile)
+            for index in file.servers.indices where file.servers[index].name == changed.name {
+                (file.servers[index].query, file.servers[index].pooled) = (changed.queryAddress, nil)
+            }
+            try file.write(to: directory.poolFile)
             try changed.write(to: directory)
             print("Server \(changed.name) now has the addresses \(changed.peerAddress) and \(changed.queryAddress).")
             print("Start its agent: `systemctl start ovm-agent`.")
@@ -64,7 +71,8 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
         }
     }
 
-    private func changed(_ former: AgentConfiguration, among names: [String]) throws -> AgentConfiguration {
+    private func changed(_ former: AgentConfiguration, among servers: [Server]) throws -> AgentConfiguration {
+        let names = servers.map(\.name.text)
         let (oldPeer, oldQuery) = (try NetworkAddress.required(former.peerAddress), try NetworkAddress.required(former.queryAddress))
         let newPeer = try address.map { try Self.address($0, port: oldPeer.port) } ?? oldPeer
         let queryHost = oldQuery.host == oldPeer.host ? newPeer.host : oldQuery.host
@@ -78,7 +86,7 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
         }
         var changed = former
         (changed.peerAddress, changed.queryAddress) = (newPeer.description, newQuery.description)
-        var moved: [String: String] = [:]
+        var moved = (former.movedPeers ?? [:]).filter { names.contains($0.key) }
         for text in peer {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2, parts[0] != former.name, names.contains(parts[0]) else {
@@ -86,7 +94,8 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
                 throw AgentHalt(
                     message: "\"\(text.prefix(80))\" names no other server of the pool. Use --peer NAME=HOST with one of: \(others).")
             }
-            moved[parts[0]] = try Self.address(parts[1], port: oldPeer.port).description
+            let port = servers.first { $0.name.text == parts[0] }.flatMap { NetworkAddress($0.peerAddress) }?.port
+            moved[parts[0]] = try Self.address(parts[1], port: port ?? oldPeer.port).description
         }
         if !moved.isEmpty { changed.movedPeers = moved }
         return changed
@@ -94,18 +103,25 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
 
     private static func address(_ text: String, port: Int) throws(AgentHalt) -> NetworkAddress {
         let withPort = text.count { $0 == ":" } > 1 && !text.hasPrefix("[") ? "[\(text)]:\(port)" : "\(text):\(port)"
-        guard let address = NetworkAddress(text) ?? NetworkAddress(withPort), !address.isWildcard else {
+        guard let address = NetworkAddress(text) ?? NetworkAddress(withPort), !address.isWildcard, isUsable(address.host) else {
             throw AgentHalt(
                 message: "The address \"\(text.prefix(80))\" is not valid. Give a HOST or HOST:PORT that other servers can reach.")
         }
         return address
     }
 
-    private static func serverNames(in directory: DataDirectory) throws -> [String] {
+    /// Whether a host of digits and dots is a whole IPv4 address of one computer. The resolver would also take `127.0.0`.
+    private static func isUsable(_ host: String) -> Bool {
+        guard host.allSatisfy({ $0.isNumber || $0 == "." }) else { return true }
+        let parts = host.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
+        return parts.count == 4 && !parts.contains(nil) && parts[0] ?? 0 < 224
+    }
+
+    private static func servers(in directory: DataDirectory) throws -> [Server] {
         let storage = try SQLitePoolStorage(path: directory.databaseFile, coding: WireEntryCoding())
         defer { storage.close() }
         var stored = StoredPool(decoder: WireSnapshotCoding(), entriesInMemory: 1)
         try storage.load(into: &stored)
-        return stored.serverNames.map(\.text)
+        return stored.servers
     }
 }

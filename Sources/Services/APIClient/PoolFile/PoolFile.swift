@@ -125,15 +125,16 @@ package struct PoolFile: Codable, Hashable, Sendable {
 
     /// Replaces the list of servers by the pool's list at a log index.
     ///
-    /// A server that is in both lists keeps its entry, because its address may be that of a tunnel. A server gets a new address only when
-    /// it joins again, and it then also has a new key.
+    /// A server that is in both lists keeps its entry, because its address may be that of a tunnel. If the entry had the pool's
+    /// address, it follows a server that has moved.
     mutating func take(_ present: [Server], at index: UInt64) {
         // Another command may have written a newer list.
         guard index > serversIndex ?? 0 else { return }
         let kept = servers.compactMap { old -> Server? in
             guard let new = present.first(where: { $0.name == old.name && $0.key == old.key }) else { return nil }
             var server = old
-            server.pooled = new.query == old.query ? nil : new.query
+            if serversIndex != nil, old.pooled == nil { server.query = new.query }
+            server.pooled = new.query == server.query ? nil : new.query
             return server
         }
         servers = kept + present.filter { new in !kept.contains { $0.name == new.name } }

@@ -15,7 +15,17 @@ extension PoolFileStore {
             return try file.write(to: path)
         }
         guard try read().pool == known.pool else { throw .otherPool(path: path) }
-        try change { $0.session = token }
+        try change { file in
+            file.session = token
+            // The login has reached the pool at these addresses. The file may have older ones.
+            for server in known.servers {
+                guard let index = file.servers.firstIndex(where: { $0.key == server.key }) else {
+                    file.servers = [server] + file.servers.filter { $0.name != server.name }
+                    continue
+                }
+                if file.servers[index].query != server.query { file.servers[index] = server }
+            }
+        }
     }
 
     /// Removes the token of a session that has ended.

@@ -66,6 +66,8 @@ enum CertificateDesk {
             case .wrongOrder:
                 ("The chain is in the wrong order or too long.", "Put the server's certificate first, and then at most seven issuers.")
             case .noNames: ("The certificate has no DNS name.", "Use one whose subjectAltName has the names of your servers.")
+            case .notForBrowsers:
+                ("Browsers would refuse this certificate.", "Use one for TLS servers (serverAuth), with RSA, P-256 or P-384.")
             case .weak: ("A key or a signature in the chain is too weak.", "Use RSA with at least 2048 bits or ECDSA, and SHA-256.")
             }
         return APIRefusal(.badRequest, cause: cause, cure: cure)

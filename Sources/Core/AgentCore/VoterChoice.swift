@@ -1,0 +1,65 @@
+import PoolModel
+import RaftCore
+
+/// Chooses the servers that vote, from what the master knows about each one at one instant.
+struct VoterChoice {
+    private let master: ServerID
+    private let settings: PoolSettings
+    private let active: [ServerID]
+    /// The servers that send messages and have nearly the whole log.
+    private let followers: [ServerID]
+    /// The servers that have been silent for so long that others must get their votes.
+    private let lost: [ServerID]
+
+    /// - Parameter isFollowing: gets a server and its silence.
+    init(
+        master: ServerID, _ settings: PoolSettings, silence: (ServerID) -> Duration, among active: [ServerID],
+        isFollowing: (ServerID, Duration) -> Bool
+    ) {
+        self.master = master
+        self.settings = settings
+        self.active = active
+        followers = active.filter { isFollowing($0, silence($0)) }
+        lost = active.filter { $0 != master && silence($0) >= settings.voterReplacement }
+    }
+
+    /// Chooses the voters: all servers if there are at most two, otherwise the largest odd number within the limit. Present voters stay,
+    /// and servers that have caught up take the free places.
+    func voters(present: RaftConfiguration) -> [ServerID] {
+        let chosen = settings.voters
+        // The choice of an administrator counts as a whole. Until each new voter has the log, the present ones stay.
+        guard chosen.isEmpty else {
+            return chosen.allSatisfy { present.voters.contains($0) || isFollowing($0) } ? chosen : present.voters.filter(active.contains)
+        }
+        let limit = min(settings.voterLimit, active.count)
+        let count = limit <= 2 ? limit : (limit % 2 == 1 ? limit : limit - 1)
+        var voters = present.voters.filter(active.contains)
+        var spare = active.filter { !voters.contains($0) && isFollowing($0) }[...]
+        if let silent = voters.first(where: lost.contains), let replacement = spare.first {
+            voters.removeAll { $0 == silent }
+            voters.append(replacement)
+            spare = spare.dropFirst()
+        }
+        while voters.count < count, let next = spare.popFirst() { voters.append(next) }
+        // Four voters survive no more failures than three. So a single new server waits for another one before both become voters.
+        if voters.count > 2, voters.count % 2 == 0, voters.count < count, let last = voters.last, !present.voters.contains(last) {
+            voters.removeLast()
+        }
+        return (voters.count > count ? staying(of: voters, count) : voters).sorted()
+    }
+
+    /// Chooses the voters that stay if there are too many. If these would lack a working majority, all present voters stay.
+    private func staying(of voters: [ServerID], _ count: Int) -> [ServerID] {
+        // This server stays, because an election would have to replace the leader. Servers that do not follow the log lose their vote
+        // first. Otherwise the pool might have to wait for dead voters.
+        let others = voters.filter { $0 != master }.sorted()
+        let following = voters.filter { $0 == master } + others.filter(isFollowing)
+        guard min(following.count, count) * 2 > count else { return voters }
+        return Array((following + others.filter { !isFollowing($0) }).prefix(count))
+    }
+
+    /// Whether more than half of these servers follow the log.
+    func haveMajority(_ voters: [ServerID]) -> Bool { voters.count { $0 == master || isFollowing($0) } * 2 > voters.count }
+
+    private func isFollowing(_ server: ServerID) -> Bool { followers.contains(server) }
+}
