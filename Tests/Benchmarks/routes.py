@@ -16,7 +16,7 @@ The limit on an account's requests is switched off, so the figures are those of 
 (ovm_event_loop_turn_cpu_seconds). Prints each route with a turn of over 20 ms of processor time. The exit status is 1 after an election.
 VERBOSE=1 prints each measurement.
 """
-import argparse, collections, concurrent.futures, hashlib, http.client, json, os, re, shutil, socket, ssl, sys, tempfile, time, urllib.parse
+import argparse, collections, concurrent.futures, hashlib, http.client, itertools, json, os, re, shutil, socket, ssl, sys, tempfile, time, urllib.parse
 
 from bench import Client, Pool, fill
 
@@ -31,6 +31,14 @@ STREAMS = {"/v1/watch"}
 ONLY_UNKNOWN = {("delete", "/v1/servers/{name}")}
 
 Request = collections.namedtuple("Request", "method target body type")
+NUMBERS = itertools.count()
+
+
+def renamed(request):
+    """Gives the object of a creation a new name, so that each request does the whole work."""
+    if request.method != "POST" or request.target.count("/") > 2:
+        return request
+    return request._replace(body=re.sub(rb'"name": "(?=[^"]{1,40}")', b'"name": "n%d' % next(NUMBERS), request.body, count=1))
 
 
 class Document:
@@ -113,7 +121,7 @@ class Caller:
         return [self.send(self.connections[0], request)]
 
     def at_once(self, request):
-        return list(self.threads.map(lambda connection: self.send(connection, request), self.connections))
+        return list(self.threads.map(lambda connection: self.send(connection, renamed(request)), self.connections))
 
     def connect(self, source):
         return self.pool.context.wrap_socket(socket.create_connection((self.host, self.port), timeout=PATIENCE, source_address=(source, 0)))
@@ -127,7 +135,8 @@ class Caller:
         headers, received = self.headers(request), bytearray()
         with self.connect("127.0.0.2") as end:
             try:
-                end.sendall(self.text(request, headers) * (AT_ONCE - 1) + self.text(request, headers | {"Connection": "close"}))
+                end.sendall(b"".join(self.text(renamed(request), headers) for _ in range(AT_ONCE - 1)))
+                end.sendall(self.text(request, headers | {"Connection": "close"}))
                 deadline = time.monotonic() + PATIENCE
                 while (part := end.recv(1 << 20)) and request.target not in STREAMS and time.monotonic() < deadline:
                     received += part
@@ -204,21 +213,23 @@ def measure(pool, only):
     rows = []
     for method, path, operation in document.operations():
         route = f"{method.upper()} {path}"
-        for way in (caller.alone, caller.at_once, caller.pipelined, caller.stranger) if re.search(only, route) else ():
-            began = time.monotonic()
-            statuses = collections.Counter(status for request in document.requests(method, path, operation) for status in way(request))
-            turns, elections = loops.read()
-            row = {
-                "route": route, "way": way.__name__.replace("_", " "), "seconds": round(time.monotonic() - began, 2), "statuses": statuses,
-                "turns": sum(turns.values()), "longTurns": sum(count for bound, count in turns.items() if bound > GOAL_SECONDS),
-                "longestAtMostSeconds": max(turns, default=0), "elections": elections,
-            }
-            rows.append(row)
-            if os.environ.get("VERBOSE"):
-                print(json.dumps(row), file=sys.stderr, flush=True)
-            if row["longTurns"] or elections:
-                print(f"{route}, {row['way']}: {row['longTurns']} long turns of at most {row['longestAtMostSeconds'] * 1000:g} ms, "
-                      f"{elections} elections", flush=True)
+        if not re.search(only, route):
+            continue
+        began, statuses = time.monotonic(), {}
+        for way in (caller.alone, caller.at_once, caller.pipelined, caller.stranger):
+            requests = document.requests(method, path, operation)
+            statuses[way.__name__] = collections.Counter(status for request in requests for status in way(request))
+        turns, elections = loops.read()
+        row = {
+            "route": route, "seconds": round(time.monotonic() - began, 2), "statuses": statuses, "turns": sum(turns.values()),
+            "longTurns": sum(count for bound, count in turns.items() if bound > GOAL_SECONDS),
+            "longestAtMostSeconds": max(turns, default=0), "elections": elections,
+        }
+        rows.append(row)
+        if os.environ.get("VERBOSE"):
+            print(json.dumps(row), file=sys.stderr, flush=True)
+        if row["longTurns"] or elections:
+            print(f"{route}: {row['longTurns']} long turns of at most {row['longestAtMostSeconds'] * 1000:g} ms, {elections} elections", flush=True)
     return rows
 
 
@@ -240,7 +251,7 @@ def main():
         pool.stop()
         shutil.rmtree(folder, ignore_errors=True)
     total = {key: sum(row[key] for row in rows) for key in ("turns", "longTurns", "elections")}
-    print(f"{len({row['route'] for row in rows})} routes: {total['longTurns']} of {total['turns']:,} turns took over {GOAL_SECONDS * 1000:g} ms, "
+    print(f"{len(rows)} routes: {total['longTurns']} of {total['turns']:,} turns took over {GOAL_SECONDS * 1000:g} ms, "
           f"none over {max(row['longestAtMostSeconds'] for row in rows) * 1000:g} ms; {total['elections']} elections")
     if options.json:
         json.dump(rows, open(options.json, "w"), indent=2)

@@ -66,7 +66,10 @@ struct TarArchive: Sendable {
                     "contains the sparse file \(PlainText.shown(name))", "Pack the files again with tar, without --sparse.")
             default: throw refusal("contains \(PlainText.shown(name)), which is not a regular file")
             }
-            var parts = name.split(separator: "/", omittingEmptySubsequences: false)
+            // A slash before a combining mark is no `Character` of its own.
+            var parts = name.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).map {
+                String(decoding: $0, as: UTF8.self)
+            }
             while parts.count > 1, parts.first == "." { parts.removeFirst() }
             let isWithin = parts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
             let plain = parts.joined(separator: "/")
