@@ -80,7 +80,7 @@ class Document:
         if isinstance(example, dict):
             return {key: self.longest(schema.get("properties", {}).get(key, {}), value) for key, value in example.items()}
         if isinstance(example, list):
-            return [self.longest(schema["items"], example[0])] * schema.get("maxItems", 1) if example else []
+            return [self.longest(schema.get("items", {}), example[0])] * schema.get("maxItems", 1) if example else []
         if not isinstance(example, str) or "enum" in schema:
             return schema.get("maximum", example)
         if "\n" in example:
