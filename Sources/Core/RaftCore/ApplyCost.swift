@@ -5,7 +5,8 @@ extension [RaftEntry] {
     func piece(of budget: Int) -> [RaftEntry] {
         var left = budget
         let last = firstIndex { entry in
-            left -= entry.applyCost
+            // The checks of an entry read all of its texts.
+            left -= entry.applyCost + entry.size / 2_048
             return left <= 0
         }
         return last.map { Array(self[...$0]) } ?? self
