@@ -302,8 +302,13 @@ extension RaftNode {
 
     /// Gives each committed entry to the owner once. Entries wait while a snapshot is being written (hazard B12).
     mutating func handOut() {
-        if let nextHandOut, now < nextHandOut { return }
-        nextHandOut = nil
+        if let due = nextHandOut {
+            guard now >= due else { return }
+            // A slow piece has used up the first pause by itself. Only the second one surely lets the owner read messages.
+            isSecondPause.toggle()
+            nextHandOut = isSecondPause ? now + settings.applyPause : nil
+            if isSecondPause { return }
+        }
         guard restoring == nil, handedOutIndex < commitIndex else { return }
         guard !log.isOnlyOnDisk(handedOutIndex.next) else { return readEntries(from: handedOutIndex.next, atMost: settings.applyEntries) }
         let due = log.entries(from: handedOutIndex.next, through: min(commitIndex, handedOutIndex.advanced(by: settings.applyEntries)))

@@ -13,6 +13,7 @@ package struct RaftNode: Sendable {
     let checksSnapshots: Bool
     /// The time at which the next piece of committed entries is handed out. Nil if none waits.
     var nextHandOut: MonotonicInstant?
+    var isSecondPause = false
     /// The owner's encoding of entries. Nil if the storage and the network encode each entry themselves.
     let encode: (@Sendable (RaftEntry) -> [UInt8])?
     var random: SplitMix64
