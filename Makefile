@@ -128,6 +128,7 @@ bench-xen: release ## Measure starts, stops and migrations with ovm and with xl,
 	Deploy/install-packages.sh laboratory
 	Tests/XenLab/build-image.sh
 	Tests/XenLab/bench.sh $(OVM)
+	Tests/XenLab/bench-disks.sh $(OVM)
 
 soak: deps ## Kill agents under load, and check that no acknowledged write is lost (KILLS=2000)
 	$(BUILD_TESTS)

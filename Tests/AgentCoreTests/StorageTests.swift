@@ -68,7 +68,8 @@ struct StorageTests {
 
         let begun = try #require(Self.take(&scene).first)
         #expect(begun.attempt == StorageAttempt(job: task, number: 1))
-        #expect(begun.operation == .create(VolumePlace(repository: Self.place, file: "disks/web.img"), size: Mebibytes(100)))
+        let place = VolumePlace(repository: Self.place, file: "disks/web.img", label: try Self.volume("web", scene).label)
+        #expect(begun.operation == .create(place, size: Mebibytes(100)))
         scene.step(.storageEnded(begun.attempt, .done(StorageFindings(size: Mebibytes(100)))))
 
         #expect(try Self.volume("web", scene).state == .ready)
@@ -82,11 +83,11 @@ struct StorageTests {
         var scene = try Self.scene()
         _ = try Self.create("web", in: &scene)
         scene.step(.storageEnded(try #require(Self.take(&scene).first).attempt, .done(StorageFindings(size: Mebibytes(100)))))
-        let original = VolumePlace(repository: Self.place, file: "disks/web.img")
+        let original = VolumePlace(repository: Self.place, file: "disks/web.img", label: try Self.volume("web", scene).label)
 
         _ = try Self.create("copy", .disk, .copy(of: .named(try #require(VolumeName("web"))), size: Mebibytes(300)), in: &scene)
 
-        let copy = VolumePlace(repository: Self.place, file: "disks/copy.img")
+        let copy = VolumePlace(repository: Self.place, file: "disks/copy.img", label: try Self.volume("copy", scene).label)
         #expect(Self.take(&scene).map(\.operation) == [.copy(copy, from: original, size: Mebibytes(300))])
     }
 

@@ -88,7 +88,9 @@ struct StorageTests {
     func cancels() async throws {
         let volumes = FakeVolumes()
         let (cancellation, cancelling) = AsyncStream.makeStream(of: Never.self)
-        let upload = StorageOperation.receive(VolumePlace(repository: Self.place, file: "iso/cd.iso"), kind: .iso, bytes: 1_000, nil)
+        let label = VolumeLabel(identity: Self.place.identity, name: try #require(VolumeName("cd")), kind: .iso)
+        let upload = StorageOperation.receive(
+            VolumePlace(repository: Self.place, file: "iso/cd.iso", label: label), kind: .iso, bytes: 1_000, nil)
         async let result = StorageWorker(volumes: volumes).perform(
             upload, as: Self.attempt, progress: { _ in }, cancellation: cancellation)
         try await LoopScene.eventually("the upload to begin") { volumes.log == ["begin"] }

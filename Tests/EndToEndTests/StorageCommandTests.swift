@@ -41,10 +41,10 @@ struct StorageCommandTests {
         let file = "\(scene.folder)/out-debian.iso"
         try Data(repeating: 7, count: 3_000_000).write(to: URL(filePath: file))
 
-        let first = try output("iso upload \(file) --name debian")
-        let again = try output("iso upload \(file) --name debian")
+        let first = try output("iso upload \(file) --name debian --format raw")
+        let again = try output("iso upload \(file) --name debian --format raw")
         try Data(repeating: 8, count: 3_000_000).write(to: URL(filePath: file))
-        let other = try ovm("iso upload \(file) --name debian")
+        let other = try ovm("iso upload \(file) --name debian --format raw")
         try Data([0x51, 0x46, 0x49, 0xFB] + [UInt8](repeating: 0, count: 100)).write(to: URL(filePath: file))
         let disk = try ovm("iso upload \(file) --name disk")
         let unknown = try ovm("iso show debain")

@@ -45,9 +45,10 @@ struct MachineVolumeTests {
         var pool = try StorageScene(free: 1_500)
         try pool.makeVolume("taken", .empty(Mebibytes(1)), size: 1)
         let before = pool.scene.state
-        let first = try StorageScene.volume("first", .empty(Mebibytes(800)))
+        let first = try StorageScene.volume("first", .empty(Mebibytes(120_000)))
         let refused: [(VolumeDefinition, PoolRefusalType)] = [
-            (try StorageScene.volume("second", .empty(Mebibytes(800))), .storageFull), (try StorageScene.volume("taken"), .volumeNameTaken),
+            (try StorageScene.volume("second", .empty(Mebibytes(120_000))), .storageFull),
+            (try StorageScene.volume("taken"), .volumeNameTaken),
             (try StorageScene.volume("first"), .volumeNameTaken), (try StorageScene.volume("second", in: "other"), .repositoryNotFound),
             (try StorageScene.volume("second", .copy(of: try StorageScene.reference("none"), size: nil)), .volumeNotFound),
         ]
@@ -257,19 +258,19 @@ struct MachineVolumeTests {
 
     // MARK: Deletion and owners
 
-    @Test("a machine is deleted with its own disks; ISO files and disks of other machines stay")
+    @Test("a machine is deleted with its own disks; ISO files and attached disks stay")
     func deletesWithDisks() throws {
         var pool = try StorageScene()
-        for name in ["own", "shared"] { try pool.makeVolume(name) }
+        for name in ["lent", "shared"] { try pool.makeVolume(name) }
         try pool.makeVolume("debian", .upload(bytes: 9, nil), kind: .iso, size: 1)
         let boot = try StorageScene.volume("boot", .firstBoot(FirstBoot(hostName: "web")), kind: .iso)
         let shared = MachineDisk("/repo/disks/shared.img", .sharedWrite)
-        let disks = [MachineDisk("/repo/disks/own.img"), shared, MachineDisk("/repo/iso/debian.iso", .read)]
-        let web = try Self.create(try StorageScene.machine("web", new: [boot], disks: disks), in: &pool)
+        let disks = [MachineDisk("/repo/disks/lent.img"), shared, MachineDisk("/repo/iso/debian.iso", .read)]
+        let web = try Self.create(try StorageScene.machine("web", new: [boot, try StorageScene.volume("own")], disks: disks), in: &pool)
         _ = try Self.create(try StorageScene.machine("other", disks: [shared]), in: &pool)
 
         let early = pool.scene.apply(.deleteMachine(web.id, withDisks: true))
-        pool.scene.report(Self.task(of: web), .done(StorageFindings(size: Mebibytes(1))))
+        for _ in 1...2 { pool.scene.report(Self.task(of: web), .done(StorageFindings(size: Mebibytes(1)))) }
         let task = try pool.scene.task(pool.scene.apply(.deleteMachine(web.id, withDisks: true)))
         let deleting = pool.scene.state.volumes.values.filter { $0.state == .deleting(task) }.map(\.name.text).sorted()
         pool.scene.report(task, .failed(cause: "It failed. Try again."))
@@ -278,7 +279,7 @@ struct MachineVolumeTests {
         expectRefused(early, .volumeInUse)
         #expect(pool.scene.state.machines[web.id] == nil && deleting == ["boot", "own"])
         // Each disk is tried, and the task has the first cause.
-        #expect(pool.scene.state.volumes.values.map(\.name.text).sorted() == ["boot", "debian", "shared"])
+        #expect(pool.scene.state.volumes.values.map(\.name.text).sorted() == ["boot", "debian", "lent", "shared"])
         #expect(try pool.task(task).state == .failed && pool.task(task).cause == "It failed. Try again.")
         #expect(pool.scene.state.inconsistency == nil)
     }

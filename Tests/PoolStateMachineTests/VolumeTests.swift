@@ -17,7 +17,7 @@ struct VolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         let after = try pool.volume("data")
-        #expect(before.state == .making(task) && before.reserved == Mebibytes(1_000) && before.file == "disks/data.img")
+        #expect(before.state == .making(task) && before.reserved == Mebibytes(1) && before.file == "disks/data.img")
         #expect(after.state == .ready && after.size == Mebibytes(1_000) && after.reserved == .zero)
         #expect(pool.scene.state.volumes.at("/repo//disks/./data.img") == after)
         #expect(try pool.task(task).state == .done && pool.task(task).subject == .volume(after.id))
@@ -55,13 +55,14 @@ struct VolumeTests {
 
     // MARK: Space and quota
 
-    @Test("unfinished volumes reserve their space, and a clone needs none")
+    @Test("unfinished uploads reserve their space, and a clone needs none")
     func reservesSpace() throws {
         var pool = try StorageScene(free: 2_500)
         try pool.makeVolume("small", .empty(Mebibytes(2_000)), size: 2_000)
 
-        let first = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("first", .empty(Mebibytes(2_000))))))
-        let second = pool.scene.apply(.createVolume(try StorageScene.volume("second")))
+        let first = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("first", .upload(bytes: 2_000 << 20, nil)))))
+        let upload = try StorageScene.volume("second", .upload(bytes: 1_000 << 20, nil))
+        let second = pool.scene.apply(.createVolume(upload))
         let clone = VolumeOrigin.copy(of: try StorageScene.reference("small"), size: nil)
         _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("clone", clone))))
         pool.scene.report(first, .failed(cause: "It failed. Try again."))
@@ -69,7 +70,7 @@ struct VolumeTests {
         expectRefused(second, .storageFull)
         let shortage = "has only 500 MiB available (2500 MiB free, minus 2000 MiB reserved for unfinished tasks)."
         #expect(Self.message(second).contains(shortage))
-        _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("second"))))
+        _ = try pool.scene.task(pool.scene.apply(.createVolume(upload)))
         #expect(pool.scene.state.inconsistency == nil)
     }
 

@@ -134,7 +134,7 @@ struct ServerChecksTests {
         #expect(schedule.due(at: later, repositories: []) == [.bridge])
 
         schedule.record([.passed(.bridge, "")], of: [.bridge], at: later, repositories: [])
-        #expect(schedule.failures.isEmpty && schedule.due(at: later + CheckSchedule.retry, repositories: []).isEmpty)
+        #expect(schedule.failures.isEmpty && schedule.due(at: later + CheckSchedule.retry, repositories: []) == [.storage])
     }
 
     @Test("the pool accepts the code of each fault")

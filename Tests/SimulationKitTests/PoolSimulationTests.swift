@@ -111,7 +111,7 @@ import Testing
             // A creation that hangs while its agent dies completes long after the placement has ended.
             settings.faults.crashMilliseconds = 600
             settings.faults.operationHangMillionths = 300_000
-        case .namesUnfinishedVolumes, .forgetsDrafts:
+        case .namesUnfinishedVolumes, .forgetsDrafts, .deletesByName:
             settings.workload.storageMillionths = 400_000
             settings.faults.crashDuringStorageMillionths = 100_000
         case .appliesDifferently: settings.faults.crashMilliseconds = 1_000

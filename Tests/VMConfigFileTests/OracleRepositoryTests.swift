@@ -76,7 +76,7 @@ struct OracleRepositoryTests {
     func namesConfigurations() {
         let files = Self.files + [.init(path: "iso_pool/x/vm.cfg", bytes: 1), .init(path: "running_pool/vm.cfg", bytes: 1)]
 
-        #expect(OracleRepository.configurationPaths(in: files) == Self.configurations.keys.sorted())
+        #expect(OracleRepository.textPaths(in: files) == [".ovsrepo"] + Self.configurations.keys.sorted())
     }
 
     @Test("names that the pool has already, or that it does not accept, are changed")
@@ -173,5 +173,37 @@ struct OracleRepositoryTests {
 
         #expect(repository.machines.contains { $0.name == "a" })
         #expect(repository.problems.map(\.message) == [])
+    }
+}
+
+@Suite("The mount points of Oracle VM")
+struct OracleMountTests {
+    private func read(identity: String?, mounts: [String]) -> OracleRepository {
+        var texts = identity.map { [".ovsrepo": "OVS_REPO_UUID=\($0)\nOVS_REPO_SHARED=1\n"] } ?? [:]
+        var files: [OracleRepository.File] = []
+        for (number, mount) in mounts.enumerated() {
+            let folder = "running_pool/m\(number)"
+            texts["\(folder)/vm.cfg"] =
+                "name = 'm\(number)'\nmemory = 64\ndisk = ['file:/var/ovs/mount/\(mount)/\(folder)/System.img,xvda,w']\n"
+            files += [.init(path: "\(folder)/vm.cfg", bytes: 1), .init(path: "\(folder)/System.img", bytes: 1)]
+        }
+        return OracleRepository(files: files, configurations: texts, location: "/srv/a")
+    }
+
+    @Test("a machine does not get a stale file with the name of its disk in another repository")
+    func keepsOtherRepository() {
+        let machines = read(identity: "aa11", mounts: ["AA11", "BB22"]).machines
+
+        #expect(machines.map(\.disks.count) == [1, 0])
+        #expect(
+            machines.map { $0.settings.disks[0].target } == [
+                "/srv/a/running_pool/m0/System.img", "/var/ovs/mount/BB22/running_pool/m1/System.img",
+            ])
+    }
+
+    @Test("machines are left out if nothing tells which of two repositories this is")
+    func refusesToGuess() {
+        #expect(read(identity: nil, mounts: ["AA11", "BB22"]).machines.isEmpty)
+        #expect(read(identity: nil, mounts: ["AA11", "AA11"]).machines.map(\.disks.count) == [1, 1])
     }
 }

@@ -18,17 +18,19 @@ struct CrashTests {
     /// Leaves the files that an agent leaves if it is killed in the first attempt.
     private func leaveFiles(of scene: Scene, after step: Step) throws {
         let engine = scene.storage.engine(for: scene.place)
-        #expect(try engine.begin(file, as: attempt(5)) == nil)
+        #expect(try engine.begin(scene.volume(file), as: attempt(5)) == nil)
         let draft = try engine.makeDraft(file, as: attempt(5), bytes: 1 << 20, sharing: nil)
         if step == .draftBegun { return }
         try draft.file.write(Array("first".utf8))
         let (stop, done) = (StopSign(), StopSign())
         stop.set()
         // This ends before the volume gets its name, as a kill would at that point.
-        #expect(throws: StorageStop.cancelled) { try engine.publish(file, as: attempt(5), size: Mebibytes(1), digest: nil, stop) }
+        #expect(throws: StorageStop.cancelled) {
+            try engine.publish(scene.volume(file), as: attempt(5), size: Mebibytes(1), digest: nil, stop)
+        }
         if step == .draftComplete { return }
         if step == .draftNameDeleted {
-            _ = try engine.publish(file, as: attempt(5), size: Mebibytes(1), digest: nil, done)
+            _ = try engine.publish(scene.volume(file), as: attempt(5), size: Mebibytes(1), digest: nil, done)
             return
         }
         #expect(link(scene.path("disks/.web.img-5-1.draft"), scene.path(file)) == 0)
@@ -68,7 +70,7 @@ struct CrashTests {
     func ignoresLateAttempt() async throws {
         let scene = try await Scene()
         let engine = scene.storage.engine(for: scene.place)
-        _ = try engine.begin(file, as: attempt(5, 2))
+        _ = try engine.begin(scene.volume(file), as: attempt(5, 2))
         _ = try engine.makeDraft(file, as: attempt(5, 2), bytes: 1, sharing: nil)
 
         #expect(await scene.perform(.create(scene.volume(file), size: Mebibytes(1)), attempt(5, 1)) == .cancelled)
@@ -87,7 +89,7 @@ struct CrashTests {
         }
 
         for number in [2, 1] {
-            let findings = try engine.publish(file, as: attempt(5, number), size: Mebibytes(1), digest: nil, StopSign())
+            let findings = try engine.publish(scene.volume(file), as: attempt(5, number), size: Mebibytes(1), digest: nil, StopSign())
             #expect(findings == StorageFindings(size: Mebibytes(1)))
         }
 
@@ -99,7 +101,7 @@ struct CrashTests {
     func finishesDelete() async throws {
         let scene = try await Scene()
         await scene.perform(.create(scene.volume(file), size: Mebibytes(1)), attempt(5))
-        #expect(rename(scene.path(file), scene.path(".bin/6-web.img")) == 0)
+        #expect(rename(scene.path(file), scene.path(".bin/7-1-web")) == 0)
 
         #expect(await scene.perform(.delete(scene.volume(file)), attempt(6, 2)) == .done(StorageFindings()))
 

@@ -80,7 +80,8 @@ struct FolderTests {
             StorageOperation.copy(scene.volume("disks/copy.img"), from: volume, size: Mebibytes(1)), .adopt(volume),
             .resize(volume, to: Mebibytes(1)), .delete(volume), .create(volume, size: Mebibytes(1)),
         ] {
-            #expect(await scene.perform(operation, attempt(5)).cause != nil, "\(operation)")
+            let result = await scene.perform(operation, attempt(5))
+            #expect(result.cause != nil || result == .done(StorageFindings(isFileKept: true)), "\(operation)")
         }
 
         #expect(read(outside.path + "/secret") == "secret")
@@ -190,16 +191,15 @@ struct BinTests {
         #expect(await scene.perform(.delete(volume), attempt(6, 2)) == .done(StorageFindings()))
 
         #expect(scene.names() == [])
-        #expect(scene.names(".bin") == ["6-web.img", "6-web.img.json"])
+        #expect(scene.names(".bin") == ["7-1-web", "7-1-web.json"])
     }
 
     @Test("an old task leaves a newer disk with the same name alone")
     func keepsNewerDisk() async throws {
         let scene = try await Scene()
         let volume = scene.volume("disks/web.img")
-        await scene.perform(.create(volume, size: Mebibytes(1)), attempt(9))
-
-        #expect(await scene.perform(.delete(volume), attempt(6)) == .done(StorageFindings()))
+        await scene.perform(.create(scene.volume("disks/web.img", number: 2), size: Mebibytes(1)), attempt(9))
+        #expect(await scene.perform(.delete(volume), attempt(6)) == .done(StorageFindings(isFileKept: true)))
         #expect(await scene.perform(.resize(volume, to: Mebibytes(2)), attempt(7)).cause != nil)
 
         #expect(status(scene.path("disks/web.img")).st_size == 1 << 20)
@@ -212,7 +212,7 @@ struct BinTests {
         await scene.perform(.create(volume, size: Mebibytes(1)), attempt(5))
         await scene.perform(.delete(volume), attempt(6))
 
-        try scene.storage.engine(for: scene.place).emptyBin()
+        try scene.storage.engine(for: scene.place).expire()
 
         #expect(scene.names(".bin") == [])
     }

@@ -32,6 +32,12 @@ final class PretendedImages: ImageWork {
         return PackageContents(members: [PackageMember(name: name, format: .raw, length: 1, size: Mebibytes(1))])
     }
 
+    func requireKnownData(in path: String, name: String, isCD: Bool) async throws(VolumeError) {
+        guard read(path)?.hasPrefix("QFI") != true, read(path)?.hasPrefix("KDMV") != true else {
+            throw VolumeError(.other, "It is a disk image. Use `ovm disk import`.")
+        }
+    }
+
     func convert(
         _ member: PackageMember, of path: String, to draft: String, bytesPerSecond: Int64, progress: @escaping @Sendable (Int) -> Void
     ) async throws(VolumeError) {
@@ -66,14 +72,14 @@ struct Scene: Sendable {
     }
 
     static func storage(
-        _ images: PretendedImages = PretendedImages(), _ change: (inout VolumeStorageSettings) -> Void = { _ in }
+        _ images: PretendedImages = PretendedImages(), pool: UInt64 = 4, _ change: (inout VolumeStorageSettings) -> Void = { _ in }
     ) -> VolumeStorage {
         var settings = VolumeStorageSettings()
         change(&settings)
-        return VolumeStorage(pool: UniqueIdentifier(high: 3, low: 4), images: images, settings: settings)
+        return VolumeStorage(pool: UniqueIdentifier(high: 3, low: pool), images: images, settings: settings)
     }
 
-    func volume(_ file: String) -> VolumePlace { VolumePlace(repository: place, file: file) }
+    func volume(_ file: String, number: UInt64 = 1) -> VolumePlace { VolumePlace(repository: place, file: file, label: label(number)) }
     func path(_ file: String) -> String { "\(place.location)/\(file)" }
 
     @discardableResult
@@ -85,6 +91,12 @@ struct Scene: Sendable {
     func names(_ folder: String = "disks") -> [String] {
         ((try? FileManager.default.contentsOfDirectory(atPath: path(folder))) ?? []).sorted()
     }
+}
+
+/// The label of the volume with this number. Its entry in the bin is `7-NUMBER-web`.
+func label(_ number: UInt64) -> VolumeLabel {
+    guard let name = VolumeName("web") else { preconditionFailure("the name is valid") }
+    return VolumeLabel(identity: UniqueIdentifier(high: 7, low: number), name: name, kind: .disk)
 }
 
 func attempt(_ job: UInt64, _ number: Int = 1) -> StorageAttempt { StorageAttempt(job: TaskID(job), number: number) }

@@ -37,7 +37,7 @@ final class StandInLVM: Sendable {
     }
 
     var place: RepositoryPlace { RepositoryPlace(kind: .thinPool, location: "vg0/thin", identity: Scene.identity) }
-    func volume(_ name: String) -> VolumePlace { VolumePlace(repository: place, file: name) }
+    func volume(_ name: String, number: UInt64 = 1) -> VolumePlace { VolumePlace(repository: place, file: name, label: label(number)) }
     func settings(_ settings: inout VolumeStorageSettings) { (settings.lvm, settings.devices) = (program, folder.path) }
 
     /// The commands that changed something, in order.
@@ -69,8 +69,8 @@ final class StandInLVM: Sendable {
           case $1 in
             --name) name=$2; shift ;;
             --size | --virtualsize) size=${2%b}; shift ;;
-            --addtag) added=$2; shift ;;
-            --deltag) removed=$2; shift ;;
+            --addtag) added+=${added:+,}$2; shift ;;
+            --deltag) removed+=$2$'\n'; shift ;;
             --type | --thinpool | --setactivationskip) shift ;;
             --yes) ;;
             *) words+=("$1") ;;
@@ -96,7 +96,7 @@ final class StandInLVM: Sendable {
           lvchange)
             need "$volume"
             IFS='|' read -r bytes tags used pool < "$here/volumes/$volume"
-            tags=$(tr ',' '\n' <<< "$tags,$added" | grep -vxF "${removed:-none}" | grep . | paste -sd,)
+            tags=$(tr ',' '\n' <<< "$tags,$added" | grep -vxF "${removed}none" | grep . | paste -sd,)
             echo "$bytes|$tags|$used|$pool" > "$here/volumes/$volume"
             ;;
           lvextend)

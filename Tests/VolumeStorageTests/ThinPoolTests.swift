@@ -7,6 +7,8 @@ import Testing
 /// These tests check the command lines. This computer's kernel may have no LVM.
 @Suite("Thin pools of LVM")
 struct ThinPoolTests {
+    private static let pool = UniqueIdentifier(high: 3, low: 4)
+
     private func storage(_ lvm: StandInLVM) async -> VolumeStorage {
         let storage = Scene.storage(PretendedImages(), lvm.settings)
         _ = await storage.perform(.prepare(lvm.place), as: attempt(1), progress: { _ in })
@@ -29,8 +31,10 @@ struct ThinPoolTests {
 
         #expect(
             lvm.changes == [
-                "lvchange --addtag ovm-repository=\(Scene.identity) vg0/thin",
-                "lvcreate --yes --type thin --virtualsize 8388608b --addtag ovm-task=5 --name .web-5-1.draft --thinpool thin vg0",
+                "lvchange --addtag ovm-repository=\(Scene.identity) --addtag ovm-pool=\(Self.pool) vg0/thin",
+                "lvcreate --yes --type thin --virtualsize 8388608b --name .web-5-1.draft --thinpool thin vg0",
+                "lvchange --addtag ovm-pool=\(Self.pool) --addtag ovm-volume=\(label(1).identity) --addtag ovm-task=5 "
+                    + "--addtag ovm-name=web --addtag ovm-kind=disk vg0/.web-5-1.draft",
                 "lvrename vg0 .web-5-1.draft web",
             ])
         #expect(
@@ -64,8 +68,8 @@ struct ThinPoolTests {
 
         #expect(result == .done(StorageFindings(size: Mebibytes(20))))
         #expect(
-            lvm.changes.suffix(3) == [
-                "lvcreate --type thin --setactivationskip n --addtag ovm-task=6 --name .copy-6-1.draft vg0/web",
+            lvm.changes.filter { !$0.hasPrefix("lvchange") }.suffix(3) == [
+                "lvcreate --type thin --setactivationskip n --name .copy-6-1.draft vg0/web",
                 "lvextend --size 20971520b vg0/.copy-6-1.draft", "lvrename vg0 .copy-6-1.draft copy",
             ])
     }
@@ -76,17 +80,17 @@ struct ThinPoolTests {
         let storage = await storage(lvm)
         _ = await perform(storage, .create(lvm.volume("web"), size: Mebibytes(4)), attempt(5))
 
-        #expect(await perform(storage, .delete(lvm.volume("web")), attempt(4)) == .done(StorageFindings()))
+        #expect(await perform(storage, .delete(lvm.volume("web", number: 2)), attempt(4)) == .done(StorageFindings(isFileKept: true)))
         #expect(lvm.volumes == ["web"])
         #expect(await perform(storage, .delete(lvm.volume("web")), attempt(6)) == .done(StorageFindings()))
-        #expect(lvm.volumes == [".bin-6-web"])
-        try storage.engine(for: lvm.place).emptyBin()
-        #expect(lvm.volumes == [".bin-6-web"])
+        #expect(lvm.volumes == [".bin-7-1-web"])
+        try storage.engine(for: lvm.place).expire()
+        #expect(lvm.volumes == [".bin-7-1-web"])
 
         var settings = VolumeStorageSettings()
         lvm.settings(&settings)
         settings.binTime = .zero
-        try ThinPoolEngine(place: lvm.place, settings: settings).emptyBin()
+        try ThinPoolEngine(place: lvm.place, pool: Self.pool, settings: settings).expire()
         #expect(lvm.volumes == [])
     }
 

@@ -146,7 +146,7 @@ struct XFSTests {
         #expect(await scene.perform(.create(scene.volume("disks/next.img"), size: Mebibytes(1)), attempt(6)).cause == nil)
     }
 
-    @Test("a deleted disk stays in the bin until its time is over, or until the space is needed")
+    @Test("a deleted disk stays in the bin until its time is over, also if the repository is nearly full")
     func keepsBin() async throws {
         let disk = try SmallXFS()
         let scene = try await Scene(at: disk.path)
@@ -154,11 +154,28 @@ struct XFSTests {
         await scene.perform(.create(scene.volume("disks/web.img"), size: Mebibytes(1)), attempt(5))
         await scene.perform(.delete(scene.volume("disks/web.img")), attempt(6))
 
-        try engine.emptyBin()
-        #expect(scene.names(".bin") == ["6-web.img", "6-web.img.json"])
-
         try fill(scene.path("disks/large.img"), mebibytes: 200)
-        try engine.emptyBin()
-        #expect(scene.names(".bin") == [])
+        try engine.expire()
+
+        #expect(scene.names(".bin") == ["7-1-web", "7-1-web.json"])
+    }
+
+    @Test("a new agent sees a full repository, and a deletion frees space there")
+    func survivesFullDisk() async throws {
+        let disk = try SmallXFS()
+        var scene = try await Scene(at: disk.path)
+        await scene.perform(.create(scene.volume("disks/web.img"), size: Mebibytes(40)), attempt(5))
+        try fill(scene.path("disks/web.img"), mebibytes: 40)
+        #expect(throws: StorageStop.self) { try fill(scene.path("large"), mebibytes: 400) }
+        for number in 0..<2_000 { write(String(repeating: "x", count: 4_096), to: scene.path("small\(number)")) }
+        scene.storage = Scene.storage()
+
+        let full = await scene.storage.sightings(of: [scene.place])
+        let deleted = await scene.perform(.delete(scene.volume("disks/web.img")), attempt(6))
+        let emptied = await scene.perform(.emptyBin(scene.place), attempt(7))
+
+        #expect(full.map(\.free) == [.zero])
+        #expect(deleted == .done(StorageFindings()) && emptied.cause == nil)
+        #expect(scene.names() == [] && scene.names(".bin") == [])
     }
 }

@@ -20,6 +20,14 @@ extension WireSamples {
                 RepositoryDefinition(
                     name: try #require(RepositoryName("fast")),
                     place: RepositoryPlace(kind: .thinPool, location: "vg0/pool", identity: uuid), server: .numbered(ServerID(3)))),
+            .addRepository(
+                RepositoryDefinition(
+                    name: try #require(RepositoryName("old")), place: RepositoryPlace(kind: .folder, location: "/a", identity: uuid),
+                    takesOver: true)),
+            .repository(repository, .overcommit(percent: 400)), .repository(repository, .emptyBin),
+            .volume(volume, .rename(try #require(VolumeName("data")))), .volume(volume, .assign(.numbered(GroupID(4)))),
+            .disksResolved(VirtualMachineID(7), server: ServerID(3), [DiskClaim(path: "/a", parts: [DiskPart("disk a")], files: ["/b"])]),
+            report(.done(StorageFindings(isFileKept: true))),
             .repository(repository, .rename(try #require(RepositoryName("store")))), .repository(.numbered(RepositoryID(9)), .remove),
             .volume(volume, .resize(Mebibytes(1 << 20))), .volume(.numbered(VolumeID(7)), .approve(true)), .volume(volume, .approve(false)),
             .volume(volume, .delete), .template(template, .approve(true)), .template(.numbered(TemplateID(8)), .delete),
@@ -43,7 +51,7 @@ extension WireSamples {
         var facts = facts
         facts.repositories = [
             RepositorySighting(identity: uuid, capacity: Mebibytes(1 << 50), free: Mebibytes(1 << 49), canClone: true),
-            RepositorySighting(identity: hardware, capacity: Mebibytes(0), free: Mebibytes(0), canClone: false),
+            RepositorySighting(identity: hardware, capacity: Mebibytes(0), free: Mebibytes(0), canClone: false, binned: Mebibytes(3)),
         ]
         return facts
     }
@@ -62,11 +70,14 @@ extension WireSamples {
             .upload(bytes: 1 << 40, nil), .upload(bytes: 1, try digest(5)), .download(url: "https://host/debian.iso", nil),
             .download(url: "http://host/debian.iso", try digest(6)), .imported(from: original, member: "disk.vmdk"), .firstBoot(boot),
             .firstBoot(FirstBoot(hostName: "a")), .adopted(file: "running_pool/web01/System.img"),
+            .restored(entry: "7-1-web", size: Mebibytes(8)),
         ]
         return try origins.enumerated().map { number, origin in
-            VolumeDefinition(
+            var definition = VolumeDefinition(
                 name: try #require(VolumeName("v\(number)")), kind: VolumeKind.allCases[number % 4],
                 repository: .numbered(RepositoryID(9)), origin: origin, group: number % 2 == 0 ? .numbered(GroupID(4)) : nil)
+            (definition.isRaw, definition.isFirstBoot, definition.isPrivate) = (number == 1, number == 2, number == 3)
+            return definition
         }
     }
 }

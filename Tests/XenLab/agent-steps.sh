@@ -91,6 +91,13 @@ in_dom0() {
   case $1 in -[0-9]*) id=${1#-}; shift ;; esac
   ./dom0.sh "$id" ". /host/guests.sh; set -e; $*"
 }
+# refuses TEXT ARGUMENTS: the pool must refuse the command, with this text.
+refuses() {
+  local status=0
+  pool "${@:2}" > "$work/refusal" || status=$?
+  cat "$work/refusal"
+  [ $status = 1 ] && grep -m1 "$1" "$work/refusal"
+}
 # of NAME KEY: prints a value from the document of a virtual machine.
 of() { pool vm show "$1" -o json | python3 -c 'import json, sys; print(json.load(sys.stdin).get(sys.argv[1], ""))' "$2"; }
 is() { [ "$(of "$1" status)" = "$2" ]; }
@@ -188,6 +195,14 @@ found() {
   ./dom0.sh 1 "cat /var/lib/ovm/pool.json" | sed "s/10\.77\.0\.1:4443/localhost:$((BASE_PORT + 101))/" > "$work/pool.json"
   chmod 600 "$work/pool.json"
   head -1 "$work/founding"
+}
+
+# lose_pool: ends the agents and deletes their data. Then it creates a new pool on server 1.
+lose_pool() {
+  local id
+  for id in $servers; do kill_agent "$id"; in_dom0 "-$id" "rm -rf /var/lib/ovm/* /var/lib/ovm.runs"; done
+  found
+  start_agent 1
 }
 
 # --- For pools of several servers ---

@@ -14,7 +14,7 @@ set -euo pipefail
 
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
   busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
-  libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 thin-provisioning-tools xfsprogs)
+  libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs)
 # Dependencies that only installation scripts need. The image uses no file of them.
 unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|ipxe-qemu|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
@@ -156,8 +156,8 @@ done
 [ -e "$into/usr/sbin/ip" ] || ln -s ../bin/ip "$into/usr/sbin/ip"
 # The NFS server for guests.sh. The kernel mounts NFS 4 without a helper program.
 for program in exportfs rpc.mountd rpc.nfsd; do copy /usr/sbin/$program; done
-# For storage.sh.
-for program in lvm thin_check mkfs.xfs; do copy /usr/sbin/$program; done
+# For the agent's hotplug script, and for storage.sh.
+for program in lvm dmsetup thin_check mkfs.xfs; do copy /usr/sbin/$program; done
 mkdir -p "$into/etc/lvm"
 # There is neither udev nor dmeventd, so LVM makes its devices itself. The kernel module dm-snapshot is missing on purpose: the agent's
 # service cannot load modules, so the agent must not need it.
@@ -195,8 +195,9 @@ touch "$into/etc/mtab"
 
 # insmod loads the modules in `order` at boot, because it is much faster than modprobe. modprobe loads the others when they are needed.
 at_boot=(xen-evtchn xen-privcmd xen-gntdev xenfs virtio_pci virtio_net virtio_blk 9p 9pnet_virtio crc32c_generic ext4
-  bridge xen-netback xen-blkback loop)
-on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod)
+  bridge xen-netback xen-blkback loop dm-mod)
+on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod
+  xen-blkfront)
 depmod -b "$root" "$release" 2>/dev/null
 with_dependencies() {
   local name

@@ -28,6 +28,13 @@ package struct DiskImageTool: Sendable {
         }
     }
 
+    /// Refuses a file that is no complete raw disk, or no complete ISO file.
+    package func requireKnownData(in path: String, name: String, isCD: Bool) async throws(VolumeError) {
+        try await threads.run { (_) throws(VolumeError) in
+            try RawContent.require(ForeignBytes(try OpenImage(path, name: name), name: name), isCD: isCD)
+        }
+    }
+
     /// Converts one disk image of a package to raw data with holes. The caller syncs the draft.
     ///
     /// - Parameters:
@@ -112,8 +119,12 @@ package struct DiskImageTool: Sendable {
         }
         let image = try file.part(at: member.offset, length: member.length, name: member.name)
         let bytes = try ImageDescription.size(in: output, of: image, member.format)
-        return PackageMember(
+        var tables = ImageTables(of: image) { stop.isOff }
+        try tables.requireComplete(member.format)
+        var found = PackageMember(
             name: member.name, format: member.format, offset: member.offset, length: member.length, size: Mebibytes(roundingUp: bytes))
+        if member.format == .raw { found.isUnrecognised = try !RawContent.isKnownDisk(image) }
+        return found
     }
 
     private static func check(_ stop: StopSign, until end: ContinuousClock.Instant, _ deed: String) throws(VolumeError) {

@@ -71,8 +71,11 @@ package struct StorageDevices {
             disk = whole
         }
         let identity = line("\(disk)/device/wwid") ?? line("\(disk)/wwid")
-        return identity.flatMap { identity in Self.uniqueKinds.contains(where: identity.hasPrefix) ? identity : nil }
+        return identity.flatMap { Self.isUnique($0) ? $0 : nil }
     }
+
+    /// Whether no other disk in the world has this `wwid` of sysfs.
+    package static func isUnique(_ identity: String) -> Bool { uniqueKinds.contains(where: identity.hasPrefix) }
 
     /// The first digit tells the kind: 3 is NAA, and 2 is EUI-64.
     private static func identity(ofMultipath uuid: String) -> String? {

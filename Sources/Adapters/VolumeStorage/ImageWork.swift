@@ -7,6 +7,9 @@ package protocol ImageWork: Sendable {
     /// Looks at an uploaded file.
     func inspect(_ path: String, name: String) async throws(VolumeError) -> PackageContents
 
+    /// Refuses a file that is no complete raw disk, or no complete ISO file.
+    func requireKnownData(in path: String, name: String, isCD: Bool) async throws(VolumeError)
+
     /// Converts one disk image of a package to raw data.
     ///
     /// - Parameters:

@@ -7,7 +7,7 @@ import PoolModel
 ///
 /// A volume is made in three steps: `begin`, `makeDraft` and `publish`. Only the last one gives it its name.
 protocol StorageEngine: Sendable {
-    /// Returns nil if this server does not see the repository now.
+    /// Returns nil if this server does not see the repository now, or if another pool owns it.
     func look() throws(StorageStop) -> RepositorySighting?
 
     /// Marks the storage as a repository, unless it is one.
@@ -15,10 +15,15 @@ protocol StorageEngine: Sendable {
     /// - Returns: its identity, which may be another one than that of the place.
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier
 
+    /// Makes this pool the owner of the repository and of its bin.
+    ///
+    /// - Parameter isKnown: whether the storage must have the identity of the place.
+    func takeOver(isKnown: Bool, as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier
+
     /// Deletes the drafts of earlier attempts.
     ///
     /// - Returns: the volume if one of these attempts has finished it.
-    func begin(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings?
+    func begin(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings?
 
     /// Makes a draft of `bytes`, which reads as zeros.
     ///
@@ -35,7 +40,7 @@ protocol StorageEngine: Sendable {
     ///   - size: the draft becomes at least this large.
     ///   - stop: checked at the last moment.
     func publish(
-        _ file: String, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
+        _ volume: VolumePlace, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
     ) throws(StorageStop) -> StorageFindings
 
     /// Deletes the drafts of this attempt and of earlier ones.
@@ -45,16 +50,32 @@ protocol StorageEngine: Sendable {
     func open(_ file: String) throws(StorageStop) -> OpenFile
 
     /// Takes over a file that was not made by the pool.
-    func adopt(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings
+    func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings
 
     /// Makes a volume larger. Never makes it smaller.
-    func grow(_ file: String, to size: Mebibytes, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings
+    func grow(_ volume: VolumePlace, to size: Mebibytes, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings
 
     /// Moves a volume into the bin. It may be missing.
-    func delete(_ file: String, as attempt: StorageAttempt) throws(StorageStop)
+    ///
+    /// - Returns: false if a file stays, because its note does not name this pool and this volume.
+    func delete(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool
 
-    /// Deletes the content of the bin that is old, or all of it if the space is needed.
-    func emptyBin() throws(StorageStop)
+    /// Lists the volumes that this pool has deleted, in no order. Other files in the bin are never touched.
+    func bin() throws(StorageStop) -> [BinEntry]
+
+    /// Makes a draft that shares the content of a deleted volume.
+    func makeDraft(_ file: String, as attempt: StorageAttempt, restoring entry: String) throws(StorageStop)
+
+    /// Deletes one entry of the bin for good. It may be missing.
+    func purge(_ entry: String) throws(StorageStop)
+
+    /// Deletes the entries of the bin whose time is over.
+    func expire() throws(StorageStop)
+
+    /// See `VolumePort.descriptions`.
+    func descriptions() throws(StorageStop) -> [String: String]
+
+    func store(_ descriptions: [String: String?]) throws(StorageStop)
 
     func survey() throws(StorageStop) -> RepositorySurvey
 
@@ -78,7 +99,7 @@ struct VolumeDraft: Sendable {
 /// Storage that keeps files of any kind and length, such as uploads. Thin pools have disks only.
 protocol FileEngine: StorageEngine {
     /// Opens the draft of an upload, and takes over the bytes that an earlier attempt has received.
-    func resumeUpload(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> UploadStart
+    func resumeUpload(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> UploadStart
 
     /// Remembers that the disk has the first `bytes` of the draft.
     func recordReceived(_ bytes: Int64, of file: String, as attempt: StorageAttempt) throws(StorageStop)

@@ -13,6 +13,28 @@ enum StorageStop: Error, Hashable, Sendable {
     /// - Parameter message: one sentence with the cause, and one with the advice.
     static func other(_ message: String) -> StorageStop { .failed(VolumeError(.other, message)) }
 
+    static func owned(_ location: String, by pool: String) -> StorageStop {
+        .other(
+            """
+            The repository at \(location) belongs to another pool (\(pool.prefix(36))). If that pool is lost or has stopped using the \
+            repository, run `ovm storage add \(location) --take-over`.
+            """)
+    }
+
+    static func nothingToTakeOver(_ location: String) -> StorageStop {
+        .other(
+            """
+            \(SystemText.thisServer) finds no repository to take over at \(location), or another one than the pool knows. Mount the \
+            storage, or make a new repository: `ovm storage add \(location)`.
+            """)
+    }
+
+    static func foreign(_ path: String) -> StorageStop {
+        .other("The pool did not make \(path) for this disk, so it does not change the file. Look at it with `ovm storage check`.")
+    }
+
+    static let notInBin = StorageStop.other("The bin does not have this disk any more. `ovm disk ls --deleted` lists the deleted disks.")
+
     /// The original does not fit into its copy. A copy has at least the size that the pool has recorded for the original.
     static func tooLarge(_ original: String, bytes: Int64) -> StorageStop {
         let size = Mebibytes(roundingUp: bytes)

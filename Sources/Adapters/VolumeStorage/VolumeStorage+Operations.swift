@@ -5,9 +5,11 @@ extension VolumeStorage {
     /// One operation with everything that it needs.
     struct Work: Sendable {
         let engine: any StorageEngine
-        let file: String
+        let volume: VolumePlace
         let attempt: StorageAttempt
         let progress: @Sendable (Int) -> Void
+
+        var file: String { volume.file }
     }
 
     package func perform(
@@ -25,12 +27,31 @@ extension VolumeStorage {
         _ operation: StorageOperation, _ attempt: StorageAttempt, _ progress: @escaping @Sendable (Int) -> Void
     ) async throws(StorageStop) -> StorageFindings {
         func work(_ place: VolumePlace) -> Work {
-            Work(engine: engine(for: place.repository), file: place.file, attempt: attempt, progress: progress)
+            Work(engine: engine(for: place.repository), volume: place, attempt: attempt, progress: progress)
         }
         switch operation {
         case .prepare(let place):
             let engine = engine(for: place)
             return StorageFindings(identity: try await threads.run { (_) throws(StorageStop) in try engine.prepare(as: attempt) })
+        case .takeOver(let place, let isKnown):
+            let engine = engine(for: place)
+            return StorageFindings(
+                identity: try await threads.run { (_) throws(StorageStop) in try engine.takeOver(isKnown: isKnown, as: attempt) })
+        case .emptyBin(let place):
+            let engine = engine(for: place)
+            return try await threads.run { (stop) throws(StorageStop) in
+                let entries = try engine.bin()
+                for entry in entries {
+                    try stop.check()
+                    try engine.purge(entry.entry)
+                }
+                return StorageFindings(size: entries.size)
+            }
+        case .snapshot(let clones):
+            let snapshot = Snapshot(clones.map { ($0, engine(for: $0.place.repository)) }, as: attempt, guests: guests)
+            return try await threads.run { (stop) throws(StorageStop) in try snapshot.take(stop) }
+        case .restore(let place, let entry):
+            return try await restore(work(place), entry)
         case .create(let place, let size):
             return try await create(work(place), size)
         case .copy(let place, let original, let size):
@@ -45,14 +66,21 @@ extension VolumeStorage {
             return try await writeFirstBoot(work(place), settings)
         case .adopt(let place):
             let work = work(place)
-            return try await threads.run { (_) throws(StorageStop) in try work.engine.adopt(work.file, as: attempt) }
+            return try await threads.run { (_) throws(StorageStop) in try work.engine.adopt(place, as: attempt) }
         case .resize(let place, let size):
             let work = work(place)
-            return try await threads.run { (_) throws(StorageStop) in try work.engine.grow(work.file, to: size, as: attempt) }
+            return try await threads.run { (_) throws(StorageStop) in
+                defer { self.guests?.tend() }
+                return try work.engine.grow(place, to: size, as: attempt)
+            }
         case .delete(let place):
             let work = work(place)
-            try await threads.run { (_) throws(StorageStop) in try work.engine.delete(work.file, as: attempt) }
-            return StorageFindings()
+            return try await threads.run { (_) throws(StorageStop) in
+                let isGone = try work.engine.delete(place, as: attempt)
+                // Each import ends with the deletion of its upload, and nobody wants that back.
+                if place.label.kind == .package { try work.engine.purge(place.binEntry) }
+                return StorageFindings(isFileKept: !isGone)
+            }
         }
     }
 
@@ -66,13 +94,13 @@ extension VolumeStorage {
     func make(
         _ work: Work, size: Mebibytes, _ fill: () async throws(StorageStop) -> SHA256Digest?
     ) async throws(StorageStop) -> StorageFindings {
-        let (engine, file, attempt) = (work.engine, work.file, work.attempt)
-        if let findings = try await threads.run({ (_) throws(StorageStop) in try engine.begin(file, as: attempt) }) { return findings }
+        let (engine, volume, attempt) = (work.engine, work.volume, work.attempt)
+        if let findings = try await threads.run({ (_) throws(StorageStop) in try engine.begin(volume, as: attempt) }) { return findings }
         do throws(StorageStop) {
             if Task.isCancelled { throw .cancelled }
             let digest = try await fill()
             return try await threads.run { (stop) throws(StorageStop) in
-                try engine.publish(file, as: attempt, size: size, digest: digest, stop)
+                try engine.publish(volume, as: attempt, size: size, digest: digest, stop)
             }
         } catch {
             await discard(work)
@@ -94,6 +122,18 @@ extension VolumeStorage {
             }
             return nil
         }
+    }
+
+    private func restore(_ work: Work, _ entry: String) async throws(StorageStop) -> StorageFindings {
+        let findings = try await make(work, size: .zero) { () throws(StorageStop) in
+            try await threads.run { (_) throws(StorageStop) in try work.engine.makeDraft(work.file, as: work.attempt, restoring: entry) }
+            return nil
+        }
+        // The volume is complete. If the entry stays, it expires like the others.
+        do throws(StorageStop) { try await threads.run { (_) throws(StorageStop) in try work.engine.purge(entry) } } catch {
+            return findings
+        }
+        return findings
     }
 
     private func copy(

@@ -24,7 +24,7 @@ extension VolumeStorage {
 
     func receive(_ work: Work, _ kind: VolumeKind, _ total: Int64, _ digest: SHA256Digest?) async throws(StorageStop) -> StorageFindings {
         let engine = try fileEngine(work)
-        let start = try await threads.run { (_) throws(StorageStop) in try engine.resumeUpload(work.file, as: work.attempt) }
+        let start = try await threads.run { (_) throws(StorageStop) in try engine.resumeUpload(work.volume, as: work.attempt) }
         guard case .open(let file, let received) = start else { return try await finished(work, start, kind) }
         let watch = WorkWatch(StopSign(), progress: work.progress) { () throws(StorageStop) in try engine.requireSpace(for: 0) }
         let upload = Upload(file, received: received, total: total, stride: settings.uploadStride, watch) { (bytes) throws(StorageStop) in
@@ -73,7 +73,7 @@ extension VolumeStorage {
 
     func download(_ work: Work, _ kind: VolumeKind, _ url: String, _ digest: SHA256Digest?) async throws(StorageStop) -> StorageFindings {
         let (engine, settings) = (try fileEngine(work), settings)
-        if let findings = try await threads.run({ (_) throws(StorageStop) in try engine.begin(work.file, as: work.attempt) }) {
+        if let findings = try await threads.run({ (_) throws(StorageStop) in try engine.begin(work.volume, as: work.attempt) }) {
             return try await finished(work, .finished(findings), kind)
         }
         do throws(StorageStop) {
@@ -101,28 +101,20 @@ extension VolumeStorage {
         _ work: Work, _ file: OpenFile, _ kind: VolumeKind, _ digest: SHA256Digest, expected: SHA256Digest?
     ) async throws(StorageStop) -> StorageFindings {
         try FileDigest.require(expected, digest)
-        if kind == .iso { try await threads.run { (_) throws(StorageStop) in try Self.requireCDImage(file) } }
+        if kind != .package, !work.volume.label.isRaw {
+            do throws(VolumeError) {
+                try await images.requireKnownData(in: file.path, name: work.volume.label.name.text, isCD: kind == .iso)
+            } catch {
+                throw Task.isCancelled ? .cancelled : .failed(error)
+            }
+        }
         let contents = try await inspect(file.path, work, kind)
         let size = kind == .disk || kind == .templateDisk ? Mebibytes(roundingUp: try file.length()) : .zero
         var findings = try await threads.run { (stop) throws(StorageStop) in
-            try work.engine.publish(work.file, as: work.attempt, size: size, digest: digest, stop)
+            try work.engine.publish(work.volume, as: work.attempt, size: size, digest: digest, stop)
         }
         findings.contents = contents
         return findings
-    }
-
-    /// A machine could not boot from a disk image in its CD drive.
-    private static func requireCDImage(_ file: OpenFile) throws(StorageStop) {
-        var start = [UInt8](repeating: 0, count: 16)
-        let result: Result<Int, StorageStop> = start.withUnsafeMutableBytes { buffer in
-            do throws(StorageStop) { return .success(try file.read(into: buffer, at: 0)) } catch { return .failure(error) }
-        }
-        guard let format = PackageMember.Format(beginningWith: Array(start.prefix(try result.get()))) else { return }
-        throw .other(
-            """
-            The file is a disk image (\(format.rawValue)), not an ISO file. Make a disk from it with `ovm disk import`, or a template with \
-            `ovm template import`.
-            """)
     }
 
     /// The result of an earlier attempt, whose report got lost.

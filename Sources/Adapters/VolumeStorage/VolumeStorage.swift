@@ -24,6 +24,8 @@ package final class VolumeStorage: VolumePort {
         var searches: [RepositoryPlace: Int] = [:]
         /// The time at which the bin of a repository is due next.
         var bins: [RepositoryPlace: MonotonicInstant] = [:]
+        /// The paths that are being resolved, with the beginning of the oldest attempt.
+        var resolving: [String: MonotonicInstant] = [:]
     }
 
     let pool: PoolID
@@ -33,19 +35,36 @@ package final class VolumeStorage: VolumePort {
     let pace: CopyPace
     let memory = Mutex(Memory())
     private let trials = CloningTrials()
+    private let binSizes = BinSizes()
+    let guests: GuestDevices?
+    /// Starts of machines wait for these threads, so no copy may use them up.
+    private let resolvers = StorageThreads()
 
     package init(pool: PoolID, images: any ImageWork, settings: VolumeStorageSettings = VolumeStorageSettings()) {
         self.pool = pool
         self.images = images
         self.settings = settings
         pace = CopyPace(bytesPerSecond: settings.copyBytesPerSecond)
+        guests = settings.dmsetup.map { GuestDevices(dmsetup: $0, system: settings.system) }
     }
 
     func engine(for place: RepositoryPlace) -> any StorageEngine {
         switch place.kind {
-        case .folder: FolderEngine(place: place, pool: pool, settings: settings, trials: trials)
-        case .thinPool: ThinPoolEngine(place: place, settings: settings)
+        case .folder: FolderEngine(place: place, pool: pool, settings: settings, trials: trials, binSizes: binSizes)
+        case .thinPool: ThinPoolEngine(place: place, pool: pool, settings: settings)
         }
+    }
+
+    /// Looks after the devices of guests until the task is cancelled. The first look resumes what a killed agent has left suspended.
+    package func tendGuestDevices() async {
+        repeat {
+            do {
+                if let guests { try await threads.run { (_) throws(StorageStop) in guests.tend() } }
+            } catch {
+                // Too much other work waits for the storage.
+            }
+            do { try await Task.sleep(for: .seconds(5)) } catch { return }
+        } while true
     }
 
     // MARK: Looking
@@ -80,7 +99,7 @@ package final class VolumeStorage: VolumePort {
                 self.memory.withLock { $0.sightings[place] = sighting.map { ($0, WorkWatch.now()) } }
                 return sighting
             }
-            if sighting != nil { emptyBin(of: place, engine) }
+            if sighting != nil { expireBin(of: place, engine) }
             return sighting
         } catch { return lastSighting(of: place) }
     }
@@ -89,8 +108,8 @@ package final class VolumeStorage: VolumePort {
         memory.withLock { $0.sightings[place].flatMap { WorkWatch.now() - $0.time < Self.sightingLife ? $0.sighting : nil } }
     }
 
-    /// Empties the bin in the background, if that is due.
-    private func emptyBin(of place: RepositoryPlace, _ engine: any StorageEngine) {
+    /// Deletes the old entries of the bin in the background, if that is due.
+    private func expireBin(of place: RepositoryPlace, _ engine: any StorageEngine) {
         let now = WorkWatch.now()
         let isDue = memory.withLock { memory in
             guard now >= memory.bins[place] ?? .zero else { return false }
@@ -98,15 +117,62 @@ package final class VolumeStorage: VolumePort {
             return true
         }
         // The next attempt is in an hour, so a failure needs no answer.
-        if isDue { threads.begin { () throws(StorageStop) in try engine.emptyBin() } }
+        if isDue { threads.begin { () throws(StorageStop) in try engine.expire() } }
     }
 
     package func files(in place: RepositoryPlace) async throws(VolumeError) -> [StoredFile] { try await survey(of: place).files }
 
     package func survey(of place: RepositoryPlace) async throws(VolumeError) -> RepositorySurvey {
+        try await ask(place) { (engine) throws(StorageStop) in try engine.survey() }
+    }
+
+    package func bin(of place: RepositoryPlace) async throws(VolumeError) -> [BinEntry] {
+        try await ask(place) { (engine) throws(StorageStop) in try engine.bin().sorted { ($0.deleted, $0.entry) > ($1.deleted, $1.entry) } }
+    }
+
+    package func descriptions(in place: RepositoryPlace) async throws(VolumeError) -> [String: String] {
+        try await ask(place) { (engine) throws(StorageStop) in try engine.descriptions() }
+    }
+
+    package func store(_ descriptions: [String: String?], in place: RepositoryPlace) async throws(VolumeError) {
+        let engine = engine(for: place)
+        // Without a time limit, because a later call must not overtake this one.
+        do throws(StorageStop) { try await threads.run { (_) throws(StorageStop) in try engine.store(descriptions) } } catch {
+            throw error.failure
+        }
+    }
+
+    private func ask<Value: Sendable>(
+        _ place: RepositoryPlace, _ work: @escaping @Sendable (any StorageEngine) throws(StorageStop) -> Value
+    ) async throws(VolumeError) -> Value {
         let engine = engine(for: place)
         do throws(StorageStop) {
-            return try await threads.ask(within: Self.listTime) { () throws(StorageStop) in try engine.survey() }
+            return try await threads.ask(within: Self.listTime) { () throws(StorageStop) in try work(engine) }
+        } catch { throw error.failure }
+    }
+
+    package func targets(of paths: [String], on server: ServerID) async throws(VolumeError) -> [String: DiskTarget] {
+        guard !paths.isEmpty else { return [:] }
+        do throws(StorageStop) {
+            return try await resolvers.ask(within: .seconds(30)) { () throws(StorageStop) in
+                var resolver = DiskResolver(on: server, of: self.pool, system: self.settings.system)
+                var targets: [String: DiskTarget] = [:]
+                for path in paths {
+                    let now = WorkWatch.now()
+                    let began = self.memory.withLock { memory in
+                        if memory.resolving[path] == nil { memory.resolving[path] = now }
+                        return memory.resolving[path] ?? now
+                    }
+                    // A path that hangs must not collect threads.
+                    guard now - began < .seconds(10) else {
+                        throw .other(
+                            "The storage of \(path) does not answer, so the pool cannot tell which disk that is. Check that storage.")
+                    }
+                    defer { self.memory.withLock { $0.resolving[path] = nil } }
+                    targets[path] = try resolver.target(of: path)
+                }
+                return targets
+            }
         } catch { throw error.failure }
     }
 

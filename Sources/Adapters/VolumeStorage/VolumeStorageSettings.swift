@@ -1,3 +1,5 @@
+import ServerEnvironment
+
 /// The limits of the storage's engines, and the programs that they use.
 package struct VolumeStorageSettings: Sendable {
     /// The limit for all copies, uploads and downloads of this server together, and for each import. Running machines use the same disks.
@@ -15,6 +17,11 @@ package struct VolumeStorageSettings: Sendable {
     package var allowsLocalDownloads = false
     package var curl = "/usr/bin/curl"
     package var lvm = "/sbin/lvm"
+    /// Nil if the hypervisor is simulated. Its guests have no devices.
+    package var dmsetup: String?
+    /// The folder of sysfs(5).
+    package var system = "/sys"
+    var mountTable = MountTable()
     /// The folder with the devices of volume groups.
     package var devices = "/dev"
 

@@ -91,6 +91,7 @@ extension WireCommand {
         case .volume(let volume, let request): .volume(WireVolumeRequest(volume, request))
         case .createTemplate(let definition): .createTemplate(WireCreateTemplate(definition))
         case .template(let template, let request): .template(WireTemplateRequest(template, request))
+        case .disksResolved(let machine, let server, let claims): .disksResolved(WireDisksResolved(machine, server, claims))
         case .storageReported(let task, let server, let session, let attempt, let result):
             .storageReported(WireStorageReported(task, server, session, attempt, result))
         }
@@ -163,6 +164,9 @@ extension WireCommand {
         case .volume(let wire): return .volume(try WireField.volume(wire.volume), try wire.model())
         case .createTemplate(let wire): return .createTemplate(try wire.model())
         case .template(let wire): return .template(try WireField.template(wire.template), try wire.model())
+        case .disksResolved(let wire):
+            return .disksResolved(
+                VirtualMachineID(wire.machine), server: try WireField.server(wire.server, "disks_resolved.server"), wire.model)
         case .storageReported(let wire): return try wire.model()
         }
     }

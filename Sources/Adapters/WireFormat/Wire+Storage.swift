@@ -55,12 +55,14 @@ extension WireRepositorySighting {
         capacityMebibytes = Int64(sighting.capacity.count)
         freeMebibytes = Int64(sighting.free.count)
         canClone = sighting.canClone
+        binnedMebibytes = Int64(sighting.binned.count)
     }
 
     func model() throws(WireError) -> RepositorySighting {
         RepositorySighting(
             identity: identity.model, capacity: try WireField.size(capacityMebibytes, "repository.capacity_mebibytes"),
-            free: try WireField.size(freeMebibytes, "repository.free_mebibytes"), canClone: canClone)
+            free: try WireField.size(freeMebibytes, "repository.free_mebibytes"), canClone: canClone,
+            binned: try WireField.size(binnedMebibytes, "repository.binned_mebibytes"))
     }
 }
 
@@ -83,12 +85,14 @@ extension WireAddRepository {
         self.init()
         name = definition.name.text
         place = WireRepositoryPlace(definition.place)
+        takesOver = definition.takesOver
         if let reference = definition.server { server = WireField.text(reference) }
     }
 
     func model() throws(WireError) -> RepositoryDefinition {
         RepositoryDefinition(
-            name: try WireField.repositoryName(name), place: try place.model(), server: hasServer ? try WireField.member(server) : nil)
+            name: try WireField.repositoryName(name), place: try place.model(), server: hasServer ? try WireField.member(server) : nil,
+            takesOver: takesOver)
     }
 }
 
@@ -99,6 +103,8 @@ extension WireRepositoryRequest {
         switch request {
         case .rename(let name): self.name = name.text
         case .remove: remove = true
+        case .overcommit(let percent): overcommitPercent = Int64(percent)
+        case .emptyBin: emptyBin = true
         }
     }
 
@@ -106,6 +112,8 @@ extension WireRepositoryRequest {
         switch request {
         case .name(let name): return .rename(try WireField.repositoryName(name))
         case .remove: return .remove
+        case .overcommitPercent(let percent): return .overcommit(percent: Int(clamping: percent))
+        case .emptyBin: return .emptyBin
         case nil: throw .unknown("repository.request")
         }
     }
@@ -157,6 +165,7 @@ extension WireVolumeOrigin {
             }
         case .firstBoot(let settings): firstBoot = WireFirstBoot(settings)
         case .adopted(let file): adopted = file
+        case .restored(let entry, let size): restored = .with { ($0.entry, $0.mebibytes) = (entry, Int64(size.count)) }
         }
     }
 
@@ -171,6 +180,7 @@ extension WireVolumeOrigin {
         case .imported(let wire): return .imported(from: try WireField.volume(wire.original), member: wire.member)
         case .firstBoot(let wire): return .firstBoot(wire.model)
         case .adopted(let file): return .adopted(file: file)
+        case .restored(let wire): return .restored(entry: wire.entry, size: try WireField.size(wire.mebibytes, "volume.restored"))
         case nil: throw .unknown("volume.origin")
         }
     }
@@ -183,13 +193,16 @@ extension WireCreateVolume {
         kind = definition.kind.rawValue
         repository = WireField.text(definition.repository)
         origin = WireVolumeOrigin(definition.origin)
+        (isRaw, isFirstBoot, isPrivate) = (definition.isRaw, definition.isFirstBoot, definition.isPrivate)
         if let reference = definition.group { group = WireField.text(reference) }
     }
 
     func model() throws(WireError) -> VolumeDefinition {
-        VolumeDefinition(
+        var definition = VolumeDefinition(
             name: try WireField.volumeName(name), kind: try WireField.volumeKind(kind), repository: try WireField.repository(repository),
             origin: try origin.model(), group: hasGroup ? try WireField.group(group) : nil)
+        (definition.isRaw, definition.isFirstBoot, definition.isPrivate) = (isRaw, isFirstBoot, isPrivate)
+        return definition
     }
 }
 
@@ -199,6 +212,8 @@ extension WireVolumeRequest {
         self.volume = WireField.text(volume)
         switch request {
         case .resize(let size): resizeMebibytes = Int64(size.count)
+        case .rename(let name): self.name = name.text
+        case .assign(let group): self.group = WireField.text(group)
         case .approve(let isApproved): approve = isApproved
         case .delete: delete = true
         }
@@ -209,6 +224,8 @@ extension WireVolumeRequest {
         case .resizeMebibytes(let size): return .resize(try WireField.size(size, "volume.resize_mebibytes"))
         case .approve(let isApproved): return .approve(isApproved)
         case .delete: return .delete
+        case .name(let name): return .rename(try WireField.volumeName(name))
+        case .group(let group): return .assign(try WireField.group(group))
         case nil: throw .unknown("volume.request")
         }
     }

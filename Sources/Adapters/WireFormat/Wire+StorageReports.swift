@@ -12,6 +12,7 @@ extension WirePackageContents {
                 $0.format = member.format.rawValue
                 $0.offset = member.offset
                 $0.length = member.length
+                $0.isUnrecognised = member.isUnrecognised
                 $0.mebibytes = Int64(member.size.count)
             }
         }
@@ -27,9 +28,11 @@ extension WirePackageContents {
     func model() throws(WireError) -> PackageContents {
         let found = try members.converted { (wire) throws(WireError) in
             guard let format = PackageMember.Format(rawValue: wire.format) else { throw .unknown("package.format") }
-            return PackageMember(
+            var member = PackageMember(
                 name: wire.name, format: format, offset: wire.offset, length: wire.length,
                 size: try WireField.size(wire.mebibytes, "package.mebibytes"))
+            member.isUnrecognised = wire.isUnrecognised
+            return member
         }
         guard hasMachine else { return PackageContents(members: found) }
         let described = PackagedMachine(
@@ -45,6 +48,7 @@ extension WireStorageFindings {
         self.init()
         if let size = findings.size { mebibytes = Int64(size.count) }
         digest = WireField.data(findings.digest)
+        isFileKept = findings.isFileKept
         if let known = findings.identity { identity = WireUuid(known) }
         if let known = findings.contents { contents = WirePackageContents(known) }
     }
@@ -52,7 +56,7 @@ extension WireStorageFindings {
     func model() throws(WireError) -> StorageFindings {
         StorageFindings(
             size: hasMebibytes ? try WireField.size(mebibytes, "findings.mebibytes") : nil, digest: try WireField.expectedDigest(digest),
-            identity: hasIdentity ? identity.model : nil, contents: hasContents ? try contents.model() : nil)
+            identity: hasIdentity ? identity.model : nil, contents: hasContents ? try contents.model() : nil, isFileKept: isFileKept)
     }
 }
 
@@ -84,4 +88,15 @@ extension WireStorageReported {
         case nil: throw .unknown("storage_reported.result")
         }
     }
+}
+
+extension WireDisksResolved {
+    init(_ machine: VirtualMachineID, _ server: ServerID?, _ claims: [DiskClaim]) {
+        self.init()
+        self.machine = machine.number
+        self.server = server?.number ?? 0
+        self.claims = claims.map { claim in .with { ($0.path, $0.parts, $0.files) = (claim.path, claim.parts.map(\.text), claim.files) } }
+    }
+
+    var model: [DiskClaim] { claims.map { DiskClaim(path: $0.path, parts: $0.parts.map { DiskPart($0) }, files: $0.files) } }
 }

@@ -5,15 +5,16 @@ import SwiftProtobuf
 // The managed storage in a snapshot.
 
 extension WireStorageState {
-    /// Nil if the pool never had a repository.
+    /// Nil if the pool never had a repository, and has no disk claims.
     init?(_ parts: PoolStorageParts) {
-        guard !parts.repositories.isEmpty || parts.nextVolume > 1 else { return nil }
+        guard !parts.repositories.isEmpty || parts.nextVolume > 1 || !parts.claims.isEmpty else { return nil }
         self.init()
         repositories = parts.repositories.map { WireRepositoryState($0) }
         volumes = parts.volumes.map { WireVolumeState($0) }
         templates = parts.templates.map { WireTemplateState($0) }
         jobs = parts.jobs.map { WireStorageJobState($0) }
         nextVolume = parts.nextVolume
+        claims = parts.claims.sorted { $0.key < $1.key }.map { WireDisksResolved($0.key, nil, $0.value) }
     }
 
     func model() throws(WireError) -> PoolStorageParts {
@@ -23,6 +24,7 @@ extension WireStorageState {
         parts.templates = try templates.converted { (wire) throws(WireError) in try wire.model() }
         parts.jobs = try jobs.converted { (wire) throws(WireError) in try wire.model() }
         parts.nextVolume = nextVolume
+        for machine in claims { parts.claims[VirtualMachineID(machine.machine)] = machine.model }
         return parts
     }
 }
@@ -45,12 +47,15 @@ extension WireRepositoryState {
         place = WireRepositoryPlace(repository.place)
         if let task = repository.job { job = task.number }
         changedAt = repository.changedAt.number
+        overcommitPercent = Int64(repository.overcommitPercent)
     }
 
     func model() throws(WireError) -> Repository {
-        Repository(
+        var repository = Repository(
             id: RepositoryID(id), name: try WireField.repositoryName(name), place: try place.model(), job: hasJob ? TaskID(job) : nil,
             changedAt: LogIndex(changedAt))
+        if PoolLimits.overcommitPercents.contains(Int(overcommitPercent)) { repository.overcommitPercent = Int(overcommitPercent) }
+        return repository
     }
 }
 
@@ -77,16 +82,21 @@ extension WireVolumeState {
         isFirstBoot = volume.isFirstBoot
         reservedMebibytes = Int64(volume.reserved.count)
         changedAt = volume.changedAt.number
+        (createdAt, wasReady, isRaw, uploadBytes) = (volume.createdAt.milliseconds, volume.wasReady, volume.isRaw, volume.uploadBytes)
+        if let machine = volume.madeWith { madeWith = machine.number }
     }
 
     func model() throws(WireError) -> Volume {
         let owners = owners.model
-        return Volume(
+        var volume = Volume(
             id: VolumeID(id), name: try WireField.volumeName(name), kind: try WireField.volumeKind(kind),
             repository: RepositoryID(repository), file: file, size: try WireField.size(mebibytes, "volume.mebibytes"),
             state: try stateModel(), digest: try WireField.expectedDigest(digest), contents: hasContents ? try contents.model() : nil,
             owner: owners.owner, group: owners.group, isApproved: isApproved, isFirstBoot: isFirstBoot,
             reserved: try WireField.size(reservedMebibytes, "volume.reserved_mebibytes"), changedAt: LogIndex(changedAt))
+        (volume.createdAt, volume.madeWith) = (PoolTime(milliseconds: createdAt), hasMadeWith ? VirtualMachineID(madeWith) : nil)
+        (volume.wasReady, volume.isRaw, volume.uploadBytes) = (wasReady, isRaw, uploadBytes)
+        return volume
     }
 
     private func stateModel() throws(WireError) -> VolumeState {
@@ -131,6 +141,8 @@ extension WireStorageStep {
         self.init()
         switch subject {
         case .prepare(let repository): prepare = repository.number
+        case .takeOver(let repository): takeOver = repository.number
+        case .emptyBin(let repository): emptyBin = repository.number
         case .make(let volume, let origin):
             make = .with {
                 $0.volume = volume.number
@@ -148,6 +160,8 @@ extension WireStorageStep {
     func model() throws(WireError) -> StorageJobSubject {
         switch step {
         case .prepare(let repository): return .prepare(RepositoryID(repository))
+        case .takeOver(let repository): return .takeOver(RepositoryID(repository))
+        case .emptyBin(let repository): return .emptyBin(RepositoryID(repository))
         case .make(let wire): return .make(VolumeID(wire.volume), try wire.origin.model())
         case .resize(let wire): return .resize(VolumeID(wire.volume), try WireField.size(wire.mebibytes, "storage_step.mebibytes"))
         case .delete(let volume): return .delete(VolumeID(volume))
@@ -164,6 +178,7 @@ extension WireStorageJobState {
         if let known = job.server { server = known.number }
         attempt = Int64(job.attempt)
         isCancelled = job.isCancelled
+        isSnapshot = job.isSnapshot
         if let known = job.onlyServer { onlyServer = known.number }
         if let known = job.failure { failure = known }
     }
@@ -171,11 +186,13 @@ extension WireStorageJobState {
     func model() throws(WireError) -> StorageJob {
         let subjects = try steps.converted { (wire) throws(WireError) in try wire.model() }
         guard let first = subjects.first else { throw .unknown("storage_job.steps") }
-        return StorageJob(
+        var job = StorageJob(
             id: TaskID(id), subject: first, nextSubjects: Array(subjects.dropFirst()),
             server: hasServer ? try WireField.server(server, "storage_job.server") : nil,
             attempt: try WireField.amount(attempt, "storage_job.attempt"), isCancelled: isCancelled,
             onlyServer: hasOnlyServer ? try WireField.server(onlyServer, "storage_job.only_server") : nil,
             failure: hasFailure ? failure : nil)
+        job.isSnapshot = isSnapshot
+        return job
     }
 }

@@ -68,8 +68,9 @@ extension PoolCommand {
         case .addRepository(let definition): definition.place.location.utf8.count + 256
         case .createVolume(let definition): definition.textBytes
         case .createTemplate(let definition): definition.textBytes
-        case .repository, .volume, .template: 256
+        case .repository, .volume, .template: 512
         case .storageReported(_, _, _, _, let result): result.textBytes
+        case .disksResolved(_, _, let claims): PoolCommand.bytes(of: claims.flatMap { [$0.path] + $0.parts.map(\.text) + $0.files }) + 64
         case .observed(_, _, _, _, let observation): observation.textBytes
         case .imageRemoved(_, _, _, _, let failure): (failure?.utf8.count ?? 0) + 64
         case .migrationReported(_, _, _, _, .failed(let cause)): cause.utf8.count + 64

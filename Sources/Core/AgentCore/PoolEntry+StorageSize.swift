@@ -13,7 +13,7 @@ extension VolumeOrigin {
         case .download(let url, _): url.utf8.count + 64
         case .imported(_, let member): member.utf8.count + 256
         case .firstBoot(let settings): settings.textBytes
-        case .adopted(let file): file.utf8.count + 8
+        case .adopted(let file), .restored(let file, _): file.utf8.count + 24
         }
     }
 }

@@ -8,12 +8,25 @@ extension StorageJob {
 extension PoolState {
     /// Returns the present step of a job as an operation with all paths. Nil if an object of the job does not exist.
     func operation(of job: StorageJob) -> StorageOperation? {
-        switch job.subject {
+        if job.isSnapshot, clone(in: job.subject) != nil { return .snapshot(([job.subject] + job.nextSubjects).compactMap(clone)) }
+        return switch job.subject {
+        case .takeOver(let repository): repositories[repository].map { .takeOver($0.place, isKnown: $0.job == nil) }
+        case .emptyBin(let repository): repositories[repository].map { .emptyBin($0.place) }
         case .prepare(let repository): repositories[repository].map { .prepare($0.place) }
         case .make(let volume, let origin): volumes[volume].flatMap { making(of: $0, from: origin) }
         case .resize(let volume, let size): place(of: volume).map { .resize($0, to: size) }
         case .delete(let volume): place(of: volume).map { .delete($0) }
         }
+    }
+
+    /// Nil unless the step copies a disk that is in use, or one that the storage can clone.
+    private func clone(in step: StorageJobSubject) -> VolumeClone? {
+        guard case .make(let id, .copy(let reference, let size)) = step, let original = volume(reference), let place = place(of: id),
+            let from = self.place(of: original.id), place.repository == from.repository
+        else { return nil }
+        let isInUse = PoolView(self, seenBy: .everything).isWritten(original.id)
+        guard isInUse || repositories[original.repository].flatMap(space)?.canClone != false else { return nil }
+        return VolumeClone(place, of: from, size: max(size ?? original.size, original.size), isInUse: isInUse)
     }
 
     private func making(of volume: Volume, from origin: VolumeOrigin) -> StorageOperation? {
@@ -32,6 +45,7 @@ extension PoolState {
             return .importDisk(place, from: from, member: member)
         case .firstBoot(let settings): return .writeFirstBoot(place, settings)
         case .adopted: return .adopt(place)
+        case .restored(let entry, _): return .restore(place, entry: entry)
         }
     }
 
@@ -44,7 +58,7 @@ extension PoolState {
 
     private func place(of id: VolumeID) -> VolumePlace? {
         guard let volume = volumes[id], let repository = repositories[volume.repository] else { return nil }
-        return VolumePlace(repository: repository.place, file: volume.file)
+        return VolumePlace(repository: repository.place, file: volume.file, label: volume.label)
     }
 }
 
@@ -54,15 +68,15 @@ extension StorageOperation {
 
     var phase: TaskPhase {
         switch self {
-        case .prepare: .preparingStorage
-        case .create, .writeFirstBoot: .creatingVolume
-        case .copy: .copying
+        case .prepare, .takeOver: .preparingStorage
+        case .create, .writeFirstBoot, .restore: .creatingVolume
+        case .copy, .snapshot: .copying
         case .receive: .receiving
         case .download: .downloading
         case .importDisk: .converting
         case .adopt: .checkingVolume
         case .resize: .resizing
-        case .delete: .deletingVolume
+        case .delete, .emptyBin: .deletingVolume
         }
     }
 }

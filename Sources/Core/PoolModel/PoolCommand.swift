@@ -72,6 +72,8 @@ package indirect enum PoolCommand: Hashable, Sendable {
 
     /// Reports the result of one attempt to carry out a storage job. Void if the job has another attempt now.
     case storageReported(TaskID, server: ServerID, session: SessionNumber, attempt: Int, StorageOperationResult)
+    /// A server says where the paths of a machine's disks lead. It opens such a disk only after the pool has accepted this.
+    case disksResolved(VirtualMachineID, server: ServerID, [DiskClaim])
 
     // MARK: Authority
 

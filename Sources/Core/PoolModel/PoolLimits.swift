@@ -94,6 +94,11 @@ package enum PoolLimits {
     package static let sharedPaths = 64
     /// Devices and folders that are released to users.
     package static let releasedPaths = 64
+    /// The values of `Repository.overcommitPercent`.
+    package static let overcommitPercents = 100...10_000
+    package static let usualOvercommitPercent = 200
+    /// The parts of one disk claim, and its files.
+    package static let claimParts = 64
     /// The settings that a refusal names because only an administrator may choose them.
     package static let hostSettings = 64
     package static let voterLimits = [1, 3, 5, 7]

@@ -13,6 +13,7 @@ package enum PoolTaskKind: String, Hashable, Sendable, CaseIterable {
     /// Attaches or detaches a disk or an interface of a running machine, or changes the medium of a drive.
     case changeDevice = "change-device"
     case prepareRepository = "prepare-repository"
+    case emptyBin = "empty-bin"
     case createVolume = "create-volume"
     case resizeVolume = "resize-volume"
     case deleteVolume = "delete-volume"

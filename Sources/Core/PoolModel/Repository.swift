@@ -64,6 +64,8 @@ package struct Repository: Hashable, Sendable {
     /// The job that prepares the repository. Nil if the repository is ready.
     package var job: TaskID?
     package var changedAt: LogIndex
+    /// The limit for the sizes of all its volumes together, in percent of its capacity.
+    package var overcommitPercent = PoolLimits.usualOvercommitPercent
 
     package init(id: RepositoryID, name: RepositoryName, place: RepositoryPlace, job: TaskID? = nil, changedAt: LogIndex? = nil) {
         self.id = id
@@ -81,8 +83,11 @@ package struct RepositoryDefinition: Hashable, Sendable {
     package let place: RepositoryPlace
     /// A server that sees the storage. Nil if any server may prepare it.
     package let server: MemberReference?
+    /// Whether the storage is taken away from the pool that owns it.
+    package let takesOver: Bool
 
-    package init(name: RepositoryName, place: RepositoryPlace, server: MemberReference? = nil) {
+    package init(name: RepositoryName, place: RepositoryPlace, server: MemberReference? = nil, takesOver: Bool = false) {
+        self.takesOver = takesOver
         self.name = name
         self.place = place
         self.server = server
@@ -97,8 +102,11 @@ package struct RepositorySighting: Hashable, Sendable {
     package let free: Mebibytes
     /// Whether a volume can be cloned without copying it. The server has tried it.
     package let canClone: Bool
+    /// The space that the pool's deleted volumes take, rounded up.
+    package let binned: Mebibytes
 
-    package init(identity: UniqueIdentifier, capacity: Mebibytes, free: Mebibytes, canClone: Bool) {
+    package init(identity: UniqueIdentifier, capacity: Mebibytes, free: Mebibytes, canClone: Bool, binned: Mebibytes = .zero) {
+        self.binned = binned
         self.identity = identity
         self.capacity = capacity
         self.free = free

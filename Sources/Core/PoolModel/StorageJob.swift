@@ -16,6 +16,8 @@ package struct StorageJob: Hashable, Sendable {
     package let onlyServer: ServerID?
     /// The cause of the first step that failed. The task then fails when its last step has ended.
     package var failure: String?
+    /// Whether it clones several disks of a running machine. The clones must show one moment.
+    package var isSnapshot = false
 
     package init(
         id: TaskID, subject: StorageJobSubject, nextSubjects: [StorageJobSubject] = [], server: ServerID? = nil, attempt: Int = 0,
@@ -35,6 +37,9 @@ package struct StorageJob: Hashable, Sendable {
 /// The object that a job works on, with what happens to it. An origin names other volumes by their numbers, and has every size.
 package enum StorageJobSubject: Hashable, Sendable {
     case prepare(RepositoryID)
+    /// Makes this pool the owner of a repository.
+    case takeOver(RepositoryID)
+    case emptyBin(RepositoryID)
     /// Makes the content of a volume.
     case make(VolumeID, VolumeOrigin)
     case resize(VolumeID, Mebibytes)
@@ -46,13 +51,32 @@ package struct VolumePlace: Hashable, Sendable {
     package let repository: RepositoryPlace
     /// The path within the repository, or the name of the logical volume.
     package let file: String
+    package let label: VolumeLabel
 
-    package init(repository: RepositoryPlace, file: String) {
+    package init(repository: RepositoryPlace, file: String, label: VolumeLabel) {
+        self.label = label
         self.repository = repository
         self.file = file
     }
 
     package var path: String { repository.path(of: file) }
+}
+
+/// One of several clones that show the same moment.
+package struct VolumeClone: Hashable, Sendable {
+    package let place: VolumePlace
+    /// In the same repository.
+    package let original: VolumePlace
+    package let size: Mebibytes
+    /// Whether a machine on this server writes to the original.
+    package let isInUse: Bool
+
+    package init(_ place: VolumePlace, of original: VolumePlace, size: Mebibytes, isInUse: Bool) {
+        self.place = place
+        self.original = original
+        self.size = size
+        self.isInUse = isInUse
+    }
 }
 
 /// One attempt to carry out a storage job. Drafts have these numbers in their names.
@@ -70,21 +94,28 @@ package struct StorageAttempt: Hashable, Sendable {
 ///
 /// Each operation can be repeated: after a crash of the agent or of the server, it finds out what is done already.
 package enum StorageOperation: Hashable, Sendable {
-    /// Marks a folder or thin pool with its identity. If it has one already, the result names that.
+    /// Marks a folder or thin pool with its identity and its owner. If it has an identity already, the result names that.
     case prepare(RepositoryPlace)
+    /// Makes this pool the owner of a repository. `isKnown`: the storage must have the identity of the place.
+    case takeOver(RepositoryPlace, isKnown: Bool)
+    case emptyBin(RepositoryPlace)
     case create(VolumePlace, size: Mebibytes)
     /// Clones a volume if the storage can, and copies it otherwise.
     case copy(VolumePlace, from: VolumePlace, size: Mebibytes)
+    /// Makes all of these clones or none. The result is about the first one. The later steps of the job find their volumes complete.
+    case snapshot([VolumeClone])
+    /// Takes a deleted volume out of the bin.
+    case restore(VolumePlace, entry: String)
     /// Waits until clients have sent all bytes.
     case receive(VolumePlace, kind: VolumeKind, bytes: Int64, SHA256Digest?)
     case download(VolumePlace, kind: VolumeKind, url: String, SHA256Digest?)
     /// Converts one disk image of an uploaded package to a raw volume.
     case importDisk(VolumePlace, from: VolumePlace, member: PackageMember)
     case writeFirstBoot(VolumePlace, FirstBoot)
-    /// Checks that a file exists, and finds its size.
+    /// Writes the note of an existing file, and finds its size.
     case adopt(VolumePlace)
     case resize(VolumePlace, to: Mebibytes)
-    /// Moves the volume into the repository's bin, which keeps it for a day.
+    /// Moves the volume into the repository's bin, which keeps it for a day. A file without the volume's note stays.
     case delete(VolumePlace)
 }
 
@@ -99,17 +130,21 @@ package enum StorageOperationResult: Hashable, Sendable {
 
 /// The facts that a server has learned while it worked.
 package struct StorageFindings: Hashable, Sendable {
-    /// The size of the volume. Nil if the operation has no volume.
+    /// The size of the volume, or the space that a bin has freed. Nil for other operations.
     package var size: Mebibytes?
     package var digest: SHA256Digest?
     /// The identity of a prepared repository.
     package var identity: UniqueIdentifier?
     /// The content of an uploaded or downloaded package.
     package var contents: PackageContents?
+    /// Whether a deletion has left a file in place, because the pool did not make it for this volume.
+    package var isFileKept: Bool
 
     package init(
-        size: Mebibytes? = nil, digest: SHA256Digest? = nil, identity: UniqueIdentifier? = nil, contents: PackageContents? = nil
+        size: Mebibytes? = nil, digest: SHA256Digest? = nil, identity: UniqueIdentifier? = nil, contents: PackageContents? = nil,
+        isFileKept: Bool = false
     ) {
+        self.isFileKept = isFileKept
         self.size = size
         self.digest = digest
         self.identity = identity

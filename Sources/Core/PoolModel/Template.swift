@@ -136,6 +136,8 @@ package struct PackageMember: Hashable, Sendable {
     package let length: Int64
     /// The size of the disk that a guest sees.
     package let size: Mebibytes
+    /// Whether it is raw data without a known and complete partition table or file system. Only an explicit request imports it.
+    package var isUnrecognised = false
 
     package init(name: String, format: Format, offset: Int64 = 0, length: Int64, size: Mebibytes) {
         self.name = name

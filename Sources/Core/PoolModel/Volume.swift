@@ -94,6 +94,22 @@ package struct Volume: Hashable, Sendable {
     /// The space of the repository that its job may still take. No other job may use it.
     package var reserved: Mebibytes
     package var changedAt: LogIndex
+    /// The proposer's clock at its creation. See `label`.
+    package var createdAt = PoolTime.zero
+    /// The machine that it was made or adopted with. Only such a volume is deleted with its machine.
+    package var madeWith: VirtualMachineID?
+    /// Whether its content was ever complete.
+    package var wasReady = false
+    /// Whether any data is accepted as its content.
+    package var isRaw = false
+    /// The length of its upload. 0 for other origins.
+    package var uploadBytes: Int64 = 0
+
+    /// A recovered or restored pool gives out the numbers of volumes a second time. So the identity also has the time of the creation.
+    package var label: VolumeLabel {
+        let identity = UniqueIdentifier(high: UInt64(bitPattern: createdAt.milliseconds), low: id.number)
+        return VolumeLabel(identity: identity, name: name, kind: kind, isRaw: isRaw)
+    }
 
     package init(
         id: VolumeID, name: VolumeName, kind: VolumeKind, repository: RepositoryID, file: String, size: Mebibytes, state: VolumeState,
@@ -118,6 +134,23 @@ package struct Volume: Hashable, Sendable {
     }
 }
 
+/// The facts about a volume that a server needs for its work. The note of the volume's file has the first three.
+package struct VolumeLabel: Hashable, Sendable {
+    /// A server changes or deletes a file only if its note has this value.
+    package let identity: UniqueIdentifier
+    package let name: VolumeName
+    package let kind: VolumeKind
+    /// Whether an upload or a download is accepted without a look at its content.
+    package let isRaw: Bool
+
+    package init(identity: UniqueIdentifier, name: VolumeName, kind: VolumeKind, isRaw: Bool = false) {
+        self.identity = identity
+        self.name = name
+        self.kind = kind
+        self.isRaw = isRaw
+    }
+}
+
 package typealias RepositoryReference = Reference<RepositoryName, RepositoryID>
 package typealias VolumeReference = Reference<VolumeName, VolumeID>
 
@@ -136,6 +169,8 @@ package enum VolumeOrigin: Hashable, Sendable {
     case firstBoot(FirstBoot)
     /// A file that is in the repository already.
     case adopted(file: String)
+    /// A deleted volume. `entry` is its name in the repository's bin.
+    case restored(entry: String, size: Mebibytes)
 }
 
 /// A new volume.
@@ -146,6 +181,12 @@ package struct VolumeDefinition: Hashable, Sendable {
     package let origin: VolumeOrigin
     /// Nil chooses the creator's only group.
     package let group: GroupReference?
+    /// Whether any data is accepted as the content of an upload or a download.
+    package var isRaw = false
+    /// Whether an adopted file has the settings for the first boot of a machine.
+    package var isFirstBoot = false
+    /// Whether the volume needs an approval, although a manager creates it.
+    package var isPrivate = false
 
     package init(
         name: VolumeName, kind: VolumeKind, repository: RepositoryReference, origin: VolumeOrigin, group: GroupReference? = nil
@@ -164,6 +205,9 @@ package enum VolumeRequest: Hashable, Sendable {
     case resize(Mebibytes)
     /// Lets all accounts use the volume, or ends that.
     case approve(Bool)
+    /// The file keeps its name, because virtual machines have its path.
+    case rename(VolumeName)
+    case assign(GroupReference)
     /// Refused while a virtual machine or a template has the volume.
     case delete
 }
@@ -171,6 +215,10 @@ package enum VolumeRequest: Hashable, Sendable {
 /// A client's request about one repository.
 package enum RepositoryRequest: Hashable, Sendable {
     case rename(RepositoryName)
+    /// Sets `Repository.overcommitPercent`.
+    case overcommit(percent: Int)
+    /// Deletes the content of the bin for good.
+    case emptyBin
     /// Takes the repository out of the pool. Its files stay. Refused while a virtual machine or a job uses a volume of it.
     case remove
 }

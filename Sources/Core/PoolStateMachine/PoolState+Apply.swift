@@ -85,6 +85,7 @@ extension PoolState {
         case .template(let template, let request): try carryOut(request, on: template, entry)
         case .storageReported(let job, let server, let session, let attempt, let result):
             try reportStorage(job, server, session, attempt, result, entry)
+        case .disksResolved(let machine, let server, let claims): try claim(claims, of: machine, on: server)
         case .rotateAuthority: rotateAuthority(entry)
         case .setCertificate(let certificate): try setCertificate(certificate, entry)
         case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index, entry)

@@ -109,7 +109,7 @@ extension PoolState {
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
             .administer
         case .createPool, .recoverPool, .raiseFormat, .replaceAuthority, .hello, .released, .sessionBlocked, .serverFacts, .strays,
-            .reachability, .join, .observed, .imageRemoved, .migrationReported, .leftoverGone, .storageReported:
+            .reachability, .join, .observed, .imageRemoved, .migrationReported, .leftoverGone, .storageReported, .disksResolved:
             nil
         }
     }
@@ -122,7 +122,7 @@ extension PoolState {
         case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .strays(let named, _, _),
             .observed(_, let named, _, _, _),
             .imageRemoved(_, let named, _, _, _), .migrationReported(_, let named, _, _, _), .leftoverGone(_, let named, _, _),
-            .storageReported(_, let named, _, _, _):
+            .storageReported(_, let named, _, _, _), .disksResolved(_, let named, _):
             return named == server
         default: return false
         }

@@ -34,6 +34,7 @@ extension PoolState {
         var changed = machine
         changed.changedAt = appliedIndex
         machines.replace(changed)
+        if !diskClaims[machine.id].isEmpty { storage.change { $0.claims.follow(changed) } }
     }
 
     private mutating func store(_ change: MachineStep.TaskChange, of machine: VirtualMachine, _ entry: PoolEntry) {

@@ -251,6 +251,7 @@ extension ServerFacts {
         digest.add("repositories")
         digest.add(repositories.count)
         for repository in repositories {
+            digest.add(repository.binned.count)
             digest.add(repository.identity)
             digest.add(repository.capacity.count)
             digest.add(repository.free.count)

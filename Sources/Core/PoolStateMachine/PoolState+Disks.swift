@@ -1,5 +1,5 @@
 import Placement
-import PoolModel
+package import PoolModel
 
 // Decides which machines use a disk. A running machine has its disks open. A suspended machine has parts of their file systems in its
 // memory.
@@ -8,12 +8,12 @@ extension VirtualMachine {
     private var isSuspended: Bool { if case .suspended = phase { true } else { false } }
 
     /// The servers on which its disks are in use, including the target of a migration.
-    fileprivate var diskServers: [ServerID] {
+    var diskServers: [ServerID] {
         [placement?.server ?? image?.server, migration?.target].compactMap { $0 }
     }
 
     /// Its disks, including those that are being attached.
-    var openDisks: [MachineDisk] {
+    package var openDisks: [MachineDisk] {
         guard let change = deviceChange else { return requirements.disks }
         return requirements.disks + change.disks.filter { !requirements.disks.contains($0) }
     }
@@ -63,7 +63,7 @@ extension PoolState {
     func holders(of disk: MachineDisk, without machine: VirtualMachineID) -> [DiskHolder] {
         var found: [ServerID: DiskHolder] = [:]
         let situation = DiskSituation(folders: folders(around: [disk.path]))
-        for id in machines.conflicting(with: disk) where id != machine {
+        for id in DiskUse(self).machines(excluding: disk) where id != machine {
             guard let other = machines[id], other.isUsingDisks else { continue }
             for server in other.diskServers.compactMap({ servers[$0] }) where found[server.id] == nil {
                 found[server.id] = DiskHolder(

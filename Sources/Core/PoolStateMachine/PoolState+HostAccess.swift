@@ -127,7 +127,7 @@ extension PoolState {
 
     /// Whether the path has a name with a dot at its beginning within a repository. Drafts and deleted volumes of all users are there.
     private func isHiddenInRepository(_ path: String) -> Bool {
-        repositories.values.contains { $0.place.kind == .folder && StoragePath.isBelow(path, $0.place.location) }
+        repositories.values.contains { StoragePath.isBelow(path, $0.place.path(of: "")) }
             && path.utf8.split(separator: UInt8(ascii: "/")).contains { $0.first == UInt8(ascii: ".") }
     }
 

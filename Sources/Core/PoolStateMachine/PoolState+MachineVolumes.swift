@@ -44,11 +44,11 @@ extension PoolState {
         }
     }
 
-    /// The volumes that are deleted with a machine.
+    /// The volumes that are deleted with a machine. A disk that was only attached stays.
     func disksToDelete(with machine: VirtualMachine, _ entry: PoolEntry) throws(Refused) -> [Volume] {
         let usable = usableMachines(of: entry.principal)
         let found = volumes(of: machine).filter { volume in
-            (volume.kind == .disk || volume.isFirstBoot) && usable.sees(owner: volume.owner, group: volume.group)
+            volume.madeWith == machine.id && usable.sees(owner: volume.owner, group: volume.group)
                 && machines(having: volume) == [machine.id]
         }
         guard !found.isEmpty else { return [] }

@@ -19,9 +19,12 @@ extension PoolState {
         case .createMachine(let definition): try check(definition.group, of: account)
         case .createVolume(let definition): try check(definition.group, of: account)
         case .createTemplate(let definition): try check(definition.group, of: account)
-        case .volume(let reference, _):
+        case .volume(let reference, let request):
             guard let volume = volume(reference), reach.sight.sees(volume) else { throw Self.notFound(reference) }
             guard reach.own.sees(volume.owners) else { throw Self.notOwner(of: volume.kind.noun, entry) }
+            guard case .assign(let group) = request else { return }
+            guard volume.group.map(account.groups.contains) ?? true else { throw Self.notAllowed(entry, without: .manager) }
+            try check(group, of: account)
         case .template(let reference, _):
             guard let template = template(reference), reach.sight.sees(template) else { throw Self.notFound(reference) }
             guard reach.own.sees(template.owners) else { throw Self.notOwner(of: "template", entry) }

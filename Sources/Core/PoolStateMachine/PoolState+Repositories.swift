@@ -1,20 +1,5 @@
 package import PoolModel
 
-/// The space of a repository, as the servers that see it report it.
-package struct RepositorySpace: Hashable, Sendable {
-    package let capacity: Mebibytes
-    package let free: Mebibytes
-    /// The part of the free space that unfinished jobs may still take.
-    package let reserved: Mebibytes
-    /// Whether volumes can be cloned without copying them.
-    package let canClone: Bool
-
-    /// The free space for further volumes.
-    package var available: Mebibytes { free - reserved }
-    /// The used part in percent, rounded down.
-    package var usedPercent: Int { capacity > .zero ? (capacity - free).count * 100 / capacity.count : 0 }
-}
-
 extension PoolState {
     // MARK: Looking
 
@@ -31,16 +16,8 @@ extension PoolState {
         activeServers.filter { $0.sees(repository.place.identity) }
     }
 
-    /// The space of a repository. Nil if no server sees it. If the servers differ, the smallest value counts.
-    package func space(of repository: Repository) -> RepositorySpace? {
-        let servers = servers(seeing: repository)
-        let heard = servers.filter { $0.isSessionOpen && $0.isReachable }
-        let sightings = (heard.isEmpty ? servers : heard).compactMap { $0.sighting(of: repository.place.identity) }
-        guard let smallest = sightings.min(by: { ($0.free, $0.capacity) < ($1.free, $1.capacity) }) else { return nil }
-        return RepositorySpace(
-            capacity: smallest.capacity, free: smallest.free, reserved: volumes.reservedSpace(of: repository.id),
-            canClone: sightings.allSatisfy(\.canClone))
-    }
+    /// The space of a repository. Nil if no server sees it.
+    package func space(of repository: Repository) -> RepositorySpace? { RepositoryRoom(self).space(of: repository) }
 
     func existing(_ reference: RepositoryReference) throws(Refused) -> Repository {
         guard let repository = repository(reference) else {
@@ -53,13 +30,19 @@ extension PoolState {
     // MARK: Adding
 
     mutating func addRepository(_ definition: RepositoryDefinition, _ entry: PoolEntry) throws(Refused) -> CommandResult {
+        try requireRoomForJob()
+        // Another pool has taken this repository away.
+        if definition.takesOver, let known = repository(.named(definition.name)), known.job == nil,
+            known.place.location == definition.place.location
+        {
+            return beginJob(.prepareRepository, about: .repository(known.id), named: known.name.text, nil, [.takeOver(known.id)], entry)
+        }
         try requireFree(definition.name)
         guard repositories.count < PoolLimits.repositories else {
             throw Refused(
                 .tooManyRepositories, "The pool has reached its limit of \(PoolLimits.repositories) repositories. Remove some first.")
         }
-        try check(definition.place)
-        try requireRoomForJob()
+
         let server = try definition.server.map { (reference) throws(Refused) in try activeServer(try number(of: reference)) }
         if let server, !server.roles.contains(.utility) {
             throw Refused(
@@ -69,13 +52,15 @@ extension PoolState {
                 `ovm server ls`.
                 """)
         }
+        try RepositoryReview(self).check(definition.place, on: server)
         let id = RepositoryID(appliedIndex.number)
         store(Repository(id: id, name: definition.name, place: definition.place, job: newTask))
         note(
             entry, .repository, definition.name.text, .repositoryAdded,
             "Repository \"\(definition.name)\" (\(definition.place.words)) is being added to the pool.")
         return beginJob(
-            .prepareRepository, about: .repository(id), named: definition.name.text, nil, [.prepare(id)], onlyServer: server?.id, entry)
+            .prepareRepository, about: .repository(id), named: definition.name.text, nil,
+            [definition.takesOver ? .takeOver(id) : .prepare(id)], onlyServer: server?.id, entry)
     }
 
     private func requireFree(_ name: RepositoryName) throws(Refused) {
@@ -85,43 +70,6 @@ extension PoolState {
                 """
                 There is already a repository named "\(name)". Choose another name, or look at that repository: `ovm storage show \(name)`.
                 """)
-        }
-    }
-
-    /// Folders that have the server's own system. A volume must not be able to change it.
-    private static let systemFolders = [
-        "/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys", "/usr",
-    ]
-
-    private func check(_ place: RepositoryPlace) throws(Refused) {
-        let location = place.location
-        switch place.kind {
-        case .folder:
-            guard StoragePath.isAbsolute(location), !StoragePath.climbs(location), location == StoragePath.normalized(location),
-                location.utf8.count <= PoolLimits.pathBytes / 2, !location.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F })
-            else {
-                throw Refused(
-                    .invalidValue,
-                    "The path of the repository is invalid. Enter a short, absolute path without \"..\", such as /OVS/main.")
-            }
-            guard location != "/", location != "/var", !Self.systemFolders.contains(where: { StoragePath.isAt(location, orBelow: $0) })
-            else {
-                throw Refused(
-                    .invalidValue,
-                    "The folder \(location) is in an area reserved for the operating system. Choose a folder elsewhere, such as /OVS/main.")
-            }
-        case .thinPool:
-            let names = location.split(separator: "/", omittingEmptySubsequences: false)
-            guard names.count == 2, names.allSatisfy({ NameRule.accepts(String($0), longest: 100) }) else {
-                throw Refused(
-                    .invalidValue,
-                    "The name of the thin pool is invalid. Enter the LVM volume group and the thin pool, as in vg0/thin. `lvs` lists both.")
-            }
-        }
-        guard !repositories.values.contains(where: { $0.place.identity == place.identity }) else {
-            throw Refused(
-                .invalidValue,
-                "The new repository's UUID \(place.identity) is already in use. Run the same command again to get a new UUID.")
         }
     }
 
@@ -146,7 +94,7 @@ extension PoolState {
 
     /// Takes a repository out of the pool that could not be prepared.
     mutating func unprepared(_ id: RepositoryID, _ cause: String, _ entry: PoolEntry) {
-        guard let repository = repositories[id] else { return }
+        guard let repository = repositories[id], repository.job != nil else { return }
         storage.change { $0.repositories[id] = nil }
         note(entry, .repository, repository.name.text, .repositoryRemoved, "Repository \"\(repository.name)\" was not added. \(cause)")
     }
@@ -168,9 +116,26 @@ extension PoolState {
             for object in [former, name] {
                 note(entry, .repository, object.text, .repositoryChanged, "Repository \"\(former)\" was renamed to \"\(name)\".")
             }
+        case .overcommit(let percent):
+            guard PoolLimits.overcommitPercents.contains(percent) else {
+                throw Refused(.invalidValue, "The limit of \(percent) % is not possible. Choose 100 to 10000.")
+            }
+            repository.overcommitPercent = percent
+            store(repository)
+            let news = "The disks in repository \"\(repository.name)\" may now have \(percent) % of its capacity together."
+            note(entry, .repository, repository.name.text, .repositoryChanged, news)
+        case .emptyBin:
+            try requireRoomForJob()
+            return emptyBin(of: repository, because: "", entry)
         case .remove: try remove(repository, entry)
         }
         return .none
+    }
+
+    private mutating func emptyBin(of repository: Repository, because reason: String, _ entry: PoolEntry) -> CommandResult {
+        let news = "The bin of repository \"\(repository.name)\" is being emptied\(reason). Its deleted disks cannot be restored any more."
+        note(entry, .repository, repository.name.text, .repositoryChanged, news)
+        return beginJob(.emptyBin, about: .repository(repository.id), named: repository.name.text, nil, [.emptyBin(repository.id)], entry)
     }
 
     /// Removes a repository with all its volumes from the state. The files stay.
@@ -182,7 +147,8 @@ extension PoolState {
         if let job = jobs.first(where: { $0.server != nil }) {
             throw refusal("task \(job.id) is using it", "Wait until the task has ended: `ovm task watch \(job.id)`.")
         }
-        let user = machines.values.filter { has($0, volumeOf: repository.id) }.map(\.name).min()
+        let users = volumes.of(repository.id).compactMap { volumes[$0] }.flatMap { machines(having: $0) }
+        let user = users.compactMap { machines.stored($0)?.machine.name }.min()
         if let user { throw refusal("virtual machine \(user) uses a disk in this repository", "Detach that disk, or delete \(user).") }
         let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
         if let template {
@@ -191,7 +157,7 @@ extension PoolState {
         // No server can do these jobs. They must not keep a lost repository in the pool.
         for job in jobs {
             let cause =
-                job.subject == .prepare(repository.id)
+                repository.job == job.id
                 ? "Somebody removed the repository while it was still being set up."
                 : "It needed repository \"\(repository.name)\", which somebody has removed from the pool."
             giveUp(job, cause, entry)
@@ -203,23 +169,9 @@ extension PoolState {
             "Repository \"\(repository.name)\" was removed from the pool. Its files were kept.")
     }
 
-    private func has(_ machine: VirtualMachine, volumeOf repository: RepositoryID) -> Bool {
-        machine.openDisks.contains { volumes.at($0.path)?.repository == repository }
-    }
-
     // MARK: Fullness
 
-    /// The repositories of which 80 % or 90 % are used, with this number.
-    private func fullness(of identities: Set<UniqueIdentifier>) -> [RepositoryID: Int] {
-        var found: [RepositoryID: Int] = [:]
-        for repository in repositories.values where identities.contains(repository.place.identity) {
-            guard let used = space(of: repository)?.usedPercent, used >= 80 else { continue }
-            found[repository.id] = used >= 90 ? 90 : 80
-        }
-        return found
-    }
-
-    /// Stores new facts of a server. Adds an event for each repository that passes 80 % or 90 %.
+    /// Stores new facts of a server. Adds an event for each repository that passes 80 % or 90 %, and empties its bin at 95 %.
     mutating func storeFacts(_ facts: ServerFacts, of id: ServerID, _ entry: PoolEntry) {
         let changed = Set(facts.repositories).symmetricDifference(servers[id]?.facts?.repositories ?? [])
         guard !changed.isEmpty, !repositories.isEmpty else {
@@ -227,9 +179,9 @@ extension PoolState {
             return
         }
         let identities = Set(changed.map(\.identity))
-        let former = fullness(of: identities)
+        let former = RepositoryRoom(self).fullness(of: identities)
         servers[id]?.facts = facts
-        let present = fullness(of: identities)
+        let present = RepositoryRoom(self).fullness(of: identities)
         for repository in repositories.values.sorted(by: { $0.id < $1.id }) where former[repository.id] != present[repository.id] {
             guard let space = space(of: repository) else { continue }
             let state = "is \(space.usedPercent) % full (\(space.free) free)."
@@ -238,6 +190,8 @@ extension PoolState {
                 ? "has enough space again. It \(state)" : "\(state) Delete unused disks, ISO files or templates, or add storage."
             note(entry, .repository, repository.name.text, .repositoryFilling, "Repository \"\(repository.name)\" \(text)")
         }
+        guard let full = RepositoryRoom(self).repositoryToRelieve(facts.repositories.filter(changed.contains)) else { return }
+        _ = emptyBin(of: full, because: ", because 95 % of the space are used", entry)
     }
 }
 

@@ -19,7 +19,8 @@ extension PoolState {
         tasks[newTask] = PoolTask(
             id: newTask, kind: kind, subject: subject, subjectName: name, owners: owners, principal: entry.principal.description,
             startedAt: poolTime, state: .waiting, cause: "", changedAt: appliedIndex)
-        let job = StorageJob(id: newTask, subject: first, nextSubjects: Array(steps.dropFirst()), onlyServer: onlyServer)
+        var job = StorageJob(id: newTask, subject: first, nextSubjects: Array(steps.dropFirst()), onlyServer: onlyServer)
+        job.isSnapshot = DiskUse(self).writers(ofOriginals: steps).count > 1
         // A browser can send a file only to the server that has the page. That server has also received this command.
         if case .make(_, .upload) = first { assign(job, to: entry.request?.member) } else { assign(job) }
         return .task(newTask)
@@ -40,22 +41,28 @@ extension PoolState {
         let onlyServer: ServerID?
         /// Whether the repository has no identity yet that a server could see.
         let isPreparation: Bool
+        /// The server that runs the machine of a snapshot. Only that server can hold the guest's writes, so it needs no role.
+        let host: ServerID?
     }
 
     private func needs(of job: StorageJob) -> JobNeeds {
         let ids: [RepositoryID]
         var isPreparation = false
         switch job.subject {
-        case .prepare(let repository): (ids, isPreparation) = ([repository], true)
+        case .prepare(let repository), .takeOver(let repository): (ids, isPreparation) = ([repository], true)
+        case .emptyBin(let repository): ids = [repository]
         default: ids = [job.subject.volume, job.subject.source].compactMap { $0.flatMap { volumes[$0]?.repository } }
         }
-        return JobNeeds(repositories: ids.compactMap { repositories[$0] }, onlyServer: job.onlyServer, isPreparation: isPreparation)
+        let host = job.isSnapshot ? DiskUse(self).writers(ofOriginals: job.subjects).first?.placement?.server : nil
+        return JobNeeds(
+            repositories: ids.compactMap { repositories[$0] }, onlyServer: job.onlyServer, isPreparation: isPreparation, host: host)
     }
 
     /// The servers that can do a job now, by number.
     private func servers(meeting needs: JobNeeds) -> [Server] {
         let able = activeServers.filter { server in
-            server.roles.contains(.utility) && server.isSessionOpen && server.isReachable && !server.isInMaintenance
+            let isWorker = needs.host.map { $0 == server.id } ?? (server.roles.contains(.utility) && !server.isInMaintenance)
+            return isWorker && server.isSessionOpen && server.isReachable
                 && (needs.onlyServer ?? server.id) == server.id
                 && (needs.isPreparation || needs.repositories.allSatisfy { server.sees($0.place.identity) })
         }
@@ -92,7 +99,9 @@ extension PoolState {
         let object: String
         let deed: String
         switch job.subject {
-        case .prepare(let id): (deed, object) = ("is preparing", "repository \"\(repositories[id]?.name.text ?? "\(id)")\"")
+        case .prepare(let id), .takeOver(let id):
+            (deed, object) = ("is preparing", "repository \"\(repositories[id]?.name.text ?? "\(id)")\"")
+        case .emptyBin(let id): (deed, object) = ("is emptying", "the bin of repository \"\(repositories[id]?.name.text ?? "\(id)")\"")
         case .make(let id, _): (deed, object) = ("is creating", volumes[id]?.mention ?? "a disk")
         case .resize(let id, _): (deed, object) = ("is resizing", volumes[id]?.mention ?? "a disk")
         case .delete(let id): (deed, object) = ("is deleting", volumes[id]?.mention ?? "a disk")
@@ -104,7 +113,7 @@ extension PoolState {
                 \(directory[server.id].cureOfInterruption)
                 """
         }
-        if let only = job.onlyServer { return "The task is waiting for server \(directory[only].name)." }
+        if let only = job.onlyServer ?? needs(of: job).host { return "The task is waiting for server \(directory[only].name)." }
         let workers = activeServers.filter { $0.roles.contains(.utility) }
         if workers.allSatisfy({ $0.isInMaintenance || !$0.isSessionOpen }), let first = workers.filter(\.isInMaintenance).map(\.name).min()
         {
@@ -114,7 +123,7 @@ extension PoolState {
                 """
         }
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
-        guard case .prepare = job.subject else {
+        guard needs(of: job).isPreparation else {
             return """
                 The task is waiting for a server that has the role `utility` and can access \
                 \(names.count > 1 ? "the repositories" : "repository") \
@@ -178,7 +187,7 @@ extension PoolState {
     func jobs(on repository: RepositoryID) -> [StorageJob] {
         storageJobs.values.filter { job in
             job.subjects.contains { subject in
-                if case .prepare(repository) = subject { return true }
+                if subject.repository == repository { return true }
                 return [subject.volume, subject.source].contains { $0.flatMap { volumes[$0]?.repository } == repository }
             }
         }.sorted { $0.id < $1.id }

@@ -41,13 +41,15 @@ extension PoolState {
         for subject in job.nextSubjects { leaveOut(subject, because: job, entry) }
         let isCancelled = result == .cancelled || job.isCancelled && !job.nextSubjects.isEmpty
         let state: PoolTaskState = next.failure != nil ? .failed : isCancelled ? .cancelled : .done
-        endTask(job.id, state, cause: next.failure ?? (isCancelled ? "The task was cancelled." : wordsWhenDone(job.subject)))
+        endTask(job.id, state, cause: next.failure ?? (isCancelled ? "The task was cancelled." : wordsWhenDone(job.subject, result)))
     }
 
     /// The result of a task whose last step this was.
-    private func wordsWhenDone(_ subject: StorageJobSubject) -> String {
+    private func wordsWhenDone(_ subject: StorageJobSubject, _ result: StorageOperationResult) -> String {
+        if case .done(let findings) = result, findings.isFileKept { return Volume.keptFile }
         switch subject {
-        case .prepare: return "The repository is ready."
+        case .prepare, .takeOver: return "The repository is ready."
+        case .emptyBin: return "The bin is empty."
         case .make(let id, _):
             // The task of a machine or a template can make several volumes.
             guard let volume = volumes[id], user(of: volume) == nil else { return "All new disks are ready." }
@@ -61,15 +63,19 @@ extension PoolState {
     private mutating func store(_ result: StorageOperationResult, of job: StorageJob, _ entry: PoolEntry) -> String? {
         let failure: String? = if case .failed(let cause) = result { PoolLimits.bounded(cause) } else { nil }
         switch (job.subject, result) {
-        case (.prepare(let repository), .done(let findings)): return prepared(repository, findings, entry)
-        case (.prepare(let repository), _): unprepared(repository, failure ?? "The task was cancelled.", entry)
+        case (.prepare(let repository), .done(let findings)), (.takeOver(let repository), .done(let findings)):
+            return prepared(repository, findings, entry)
+        case (.prepare(let repository), _), (.takeOver(let repository), _):
+            unprepared(repository, failure ?? "The task was cancelled.", entry)
+        case (.emptyBin, _): break
         case (.make(let volume, _), .done(let findings)): return made(volume, findings, entry)
-        case (.make(let volume, .adopted), _): drop(volume, because: failure ?? "The task was cancelled.", entry)
+        case (.make(let volume, .adopted), _), (.make(let volume, .restored), _):
+            drop(volume, because: failure ?? "The task was cancelled.", entry)
         case (.make(let volume, _), .failed): fail(volume, because: failure ?? "", entry)
         case (.make(let volume, _), .cancelled): dropUnlessUsed(volume, because: "The task was cancelled.", entry)
         case (.resize(let volume, let size), .done(let findings)): resized(volume, to: findings.size ?? size, entry)
         case (.resize(let volume, _), _): resized(volume, to: nil, entry)
-        case (.delete(let volume), .done): deleted(volume, entry)
+        case (.delete(let volume), .done(let findings)): deleted(volume, isFileKept: findings.isFileKept, entry)
         case (.delete(let volume), _): fail(volume, because: failure ?? "The task was cancelled partway through.", entry)
         }
         return failure
@@ -90,6 +96,7 @@ extension PoolState {
             return failure
         }
         volume.state = .ready
+        volume.wasReady = true
         volume.size = findings.size ?? volume.size
         volume.digest = findings.digest ?? volume.digest
         volume.contents = findings.contents
@@ -114,6 +121,12 @@ extension PoolState {
 
     private mutating func fail(_ id: VolumeID, because cause: String, isRefused: Bool = false, _ entry: PoolEntry) {
         guard var volume = volumes[id] else { return }
+        if volume.wasReady, user(of: volume) != nil {
+            // The server has found a machine that has the disk under another path.
+            volume.state = .ready
+            store(volume)
+            return note(entry, volume, .volumeChanged, "\(volume.subject) was not deleted. \(cause)")
+        }
         let work = if case .deleting = volume.state { "deletion" } else { "creation" }
         volume.state = .failed(cause: cause)
         volume.reserved = .zero
@@ -123,14 +136,14 @@ extension PoolState {
         note(entry, volume, .volumeFailed, "\(volume.subject) is unusable\(reason). \(cause)")
     }
 
-    private mutating func deleted(_ id: VolumeID, _ entry: PoolEntry) {
+    private mutating func deleted(_ id: VolumeID, isFileKept: Bool, _ entry: PoolEntry) {
         guard let volume = volumes[id] else { return }
-        if let group = volume.group, groups[group]?.quota.disk != nil {
+        if !isFileKept, let group = volume.group, groups[group]?.quota.disk != nil {
             groups[group]?.addToBin(volume.size, at: poolTime)
             groups[group]?.changedAt = appliedIndex
         }
         remove(volume)
-        note(entry, volume, .volumeDeleted, "\(volume.subject) was deleted.\(volume.reassurance)")
+        note(entry, volume, .volumeDeleted, "\(volume.subject) was deleted.\(isFileKept ? " \(Volume.keptFile)" : volume.reassurance)")
     }
 
     /// Removes a volume from the state that never got a file.

@@ -5,7 +5,7 @@ struct PlannedContent {
     let origin: VolumeOrigin
     /// 0 if it is unknown yet.
     let size: Mebibytes
-    /// The space that it may take in its repository.
+    /// The space that its data takes at once, as far as the pool knows. The server refuses a copy whose data does not fit.
     let space: Mebibytes
 }
 
@@ -17,7 +17,7 @@ extension PoolState {
         case .empty(let size):
             try require(kind, among: [.disk], of: name, "created empty")
             try check(size, of: name)
-            return PlannedContent(origin: definition.origin, size: size, space: size)
+            return PlannedContent(origin: definition.origin, size: size, space: Mebibytes(1))
         case .copy(let original, let size): return try copy(of: original, size: size, definition, in: repository, entry)
         case .upload(let bytes, _):
             try require(kind, among: [.disk, .iso, .package], of: name, "created from an upload")
@@ -36,6 +36,21 @@ extension PoolState {
         case .adopted(let file):
             try checkAdoption(of: file, in: repository, entry)
             return PlannedContent(origin: definition.origin, size: .zero, space: .zero)
+        case .restored(let binned, let size):
+            // The bin has the disks of all groups.
+            guard role(of: entry.principal) ?? .user >= .manager else { throw Self.notAllowed(entry, without: .manager) }
+            guard binned.utf8.count <= PoolLimits.factBytes else {
+                throw Refused(.invalidValue, "The name of the deleted disk is too long. `ovm disk ls --deleted` lists the deleted disks.")
+            }
+            try check(size, of: name)
+            // Two restored disks would be one file.
+            let rivals = jobs(on: repository.id).filter {
+                $0.subjects.contains { if case .make(_, .restored(binned, _)) = $0 { true } else { false } }
+            }
+            if let task = rivals.first?.id {
+                throw Refused(.volumeInUse, "Task \(task) is restoring this disk. Wait for it: `ovm task watch \(task)`.")
+            }
+            return PlannedContent(origin: definition.origin, size: size, space: .zero)
         }
     }
 
@@ -91,13 +106,12 @@ extension PoolState {
         let isClone = original.repository == repository.id && space(of: repository)?.canClone ?? false
         if !isClone { try requireUnwritten(original, entry) }
         return PlannedContent(
-            origin: .copy(of: .numbered(original.id), size: wanted), size: wanted, space: isClone ? .zero : wanted)
+            origin: .copy(of: .numbered(original.id), size: wanted), size: wanted, space: isClone ? .zero : Mebibytes(1))
     }
 
     /// Refuses to copy a disk while a machine writes to it. The copy takes minutes, so it would have parts of different moments.
     private func requireUnwritten(_ volume: Volume, _ entry: PoolEntry) throws(Refused) {
-        let writers = machines.conflicting(with: MachineDisk(path(of: volume), .read)).compactMap { machines[$0] }
-        guard let machine = writers.first(where: { $0.placement != nil }) else { return }
+        guard let machine = DiskUse(self).writer(of: volume.id) else { return }
         let name = sight(of: entry.principal).sees(machine) ? "\(machine.name)" : nil
         let advice =
             name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." }
@@ -123,7 +137,8 @@ extension PoolState {
             throw Refused(.invalidValue, "\(package.subject) does not contain \(image). \(cure)")
         }
         try check(member.size, of: definition.name)
-        return PlannedContent(origin: .imported(from: .numbered(package.id), member: name), size: member.size, space: member.size)
+        let data = Mebibytes(min(member.size.count, Int(clamping: max(0, member.length) >> 20) + 1))
+        return PlannedContent(origin: .imported(from: .numbered(package.id), member: name), size: member.size, space: data)
     }
 
     /// A server fetches the file, so a user could reach addresses that only servers reach.

@@ -38,8 +38,11 @@ extension PoolState {
             planned.append(next)
         }
         try checkQuota(of: owners.group, for: planned.reduce(.zero) { $0 + $1.volume.size })
-        try requireSpace(
-            Dictionary(planned.map { ($0.volume.repository, $0.volume.reserved) }) { (one: Mebibytes, other: Mebibytes) in one + other })
+        try RepositoryRoom(self).require(planned.map { ($0.volume.repository, $0.volume.size, $0.volume.reserved) })
+        let writers = DiskUse(self).writers(ofOriginals: planned.map { .make($0.volume.id, $0.origin) })
+        if writers.count > 1, let task = writers.first(where: { $0.migration != nil })?.task {
+            throw Refused(.volumeInUse, "The disks cannot be copied while their machine migrates. Wait for that: `ovm task watch \(task)`.")
+        }
         return planned
     }
 
@@ -55,21 +58,28 @@ extension PoolState {
         try requireFree(definition.name, entry)
         let content = try content(of: definition, in: repository, entry)
         var file = definition.kind.file(named: definition.name, in: repository.place.kind)
+        // A renamed volume keeps its file.
+        if volumes.at(repository.place.path(of: file)) != nil, let other = VolumeName("\(definition.name.text.prefix(80))-\(id)") {
+            file = definition.kind.file(named: other, in: repository.place.kind)
+        }
         if case .adopted(let present) = definition.origin { file = present }
         let isManager = role(of: entry.principal).map { $0 >= .manager } ?? false
-        let isFirstBoot = if case .firstBoot = definition.origin { true } else { false }
-        let volume = Volume(
+        let isFirstBoot = if case .firstBoot = definition.origin { true } else { definition.isFirstBoot && definition.origin.isAdopted }
+        var volume = Volume(
             id: id, name: definition.name, kind: definition.kind, repository: repository.id, file: file, size: content.size,
             state: .making(newTask), owner: owners.owner, group: owners.group,
             // The uploads of a manager need no further approval. A copy can have the secrets of a machine.
-            isApproved: isManager && definition.kind != .disk && definition.origin.isFromOutside, isFirstBoot: isFirstBoot,
+            isApproved: isManager && definition.kind != .disk && definition.origin.isFromOutside && !definition.isPrivate,
+            isFirstBoot: isFirstBoot,
             reserved: content.space,
             changedAt: appliedIndex)
+        (volume.createdAt, volume.isRaw) = (entry.proposedAt, definition.isRaw)
+        if case .upload(let bytes, _) = definition.origin { volume.uploadBytes = bytes }
         try requireFreePath(of: volume, isAdopted: definition.origin.isAdopted, entry)
         return PlannedVolume(volume: volume, origin: content.origin)
     }
 
-    private func requireFree(_ name: VolumeName, _ entry: PoolEntry) throws(Refused) {
+    func requireFree(_ name: VolumeName, _ entry: PoolEntry) throws(Refused) {
         guard let other = volumes.named(name) else { return }
         // Names are unique in the pool, so a user can find out that a name is taken, and nothing else.
         guard sight(of: entry.principal).sees(other) else {
@@ -104,28 +114,7 @@ extension PoolState {
             """)
     }
 
-    // MARK: Space and quota
-
-    /// Refuses work for which a repository has too little space.
-    ///
-    /// - Parameter needed: the space in each repository.
-    func requireSpace(_ needed: [RepositoryID: Mebibytes]) throws(Refused) {
-        for id in needed.keys.sorted() {
-            // A repository that no server sees now is checked by the server that makes the volume.
-            guard let amount = needed[id], amount > .zero, let repository = repositories[id], let space = space(of: repository),
-                amount > space.available
-            else { continue }
-            let held = min(space.reserved, space.free)
-            let reserved = held > .zero ? " (\(space.free) free, minus \(held) reserved for unfinished tasks)" : ""
-            throw Refused(
-                .storageFull,
-                """
-                This request needs \(amount), but repository "\(repository.name)" has only \(space.available) available\(reserved). Choose \
-                a smaller size if you can, or delete disks or ISO files in that repository. `ovm storage ls` shows the free space of all \
-                repositories.
-                """)
-        }
-    }
+    // MARK: Quota
 
     /// Refuses volumes for which a group's quota has no room.
     func checkQuota(of group: GroupID?, for added: Mebibytes) throws(Refused) {
@@ -163,7 +152,7 @@ extension VolumeOrigin {
     fileprivate var isFromOutside: Bool {
         switch self {
         case .upload, .download, .imported, .adopted: true
-        case .empty, .copy, .firstBoot: false
+        case .empty, .copy, .firstBoot, .restored: false
         }
     }
 }

@@ -14,7 +14,7 @@ extension PoolState {
     /// The machines that have a volume, running or not, by number.
     package func machines(having volume: Volume) -> [VirtualMachineID] {
         // An exclusive write conflicts with every other access.
-        machines.conflicting(with: MachineDisk(path(of: volume), .write))
+        DiskUse(self).machines(excluding: MachineDisk(path(of: volume), .write))
     }
 
     /// The template that has a volume.
@@ -46,10 +46,11 @@ extension PoolState {
             // The command tries device names first, such as xvda, d0p1 or 51712. With such a disk name, it could detach another disk.
             let name = volume.name.text
             let isLikeDevice = ["xvd", "hd", "sd"].contains { name.hasPrefix($0) } || name.dropFirst().first?.isNumber == true
+            let isByName = !isLikeDevice && volumes(of: machine).contains { $0.id == volume.id }
             let cure =
                 volume.kind == .iso
                 ? "Eject the CD: `ovm vm cd eject \(machine.name)`."
-                : "Detach the disk: `ovm vm disk detach \(machine.name) \(isLikeDevice ? "DEVICE" : name)`."
+                : "Detach the disk: `ovm vm disk detach \(machine.name) \(isByName ? name : "DEVICE")`."
             let visible = users.filter(sight.sees).map(\.name)
             guard visible.count > 1 else { return ("virtual machine \(machine.name) uses it", cure) }
             let names = visible.prefix(4).map(\.description).joined(separator: ", ") + (visible.count > 4 ? ", ..." : "")
@@ -87,10 +88,11 @@ extension PoolState {
     /// Stores planned volumes.
     ///
     /// - Returns: the steps of the job that makes their content.
-    mutating func create(_ plan: [PlannedVolume], _ entry: PoolEntry) -> [StorageJobSubject] {
+    mutating func create(_ plan: [PlannedVolume], with machine: VirtualMachineID? = nil, _ entry: PoolEntry) -> [StorageJobSubject] {
         for planned in plan {
-            insert(planned.volume)
-            let volume = planned.volume
+            var volume = planned.volume
+            if volume.kind == .disk || volume.isFirstBoot { volume.madeWith = machine }
+            insert(volume)
             let creation = "is being created\(volume.size > .zero ? " (\(volume.size))" : "")"
             note(
                 entry, volume, .volumeCreated, "\(volume.subject) \(volume.kind == .package ? "is being copied into the pool" : creation).")
@@ -106,9 +108,39 @@ extension PoolState {
         switch request {
         case .resize(let size): return try resize(volume, to: size, entry)
         case .approve(let isApproved): try approve(volume, isApproved, entry)
+        case .rename(let name): try rename(volume, to: name, entry)
+        case .assign(let group): try assign(volume, to: try existingGroup(group), entry)
         case .delete: return try delete(volume, entry)
         }
         return .none
+    }
+
+    private mutating func rename(_ volume: Volume, to name: VolumeName, _ entry: PoolEntry) throws(Refused) {
+        guard name != volume.name else { return }
+        // All accounts trust the name of an approved file.
+        if volume.isApproved, role(of: entry.principal) ?? .user < .manager { throw Self.notAllowed(entry, without: .manager) }
+        try requireFree(name, entry)
+        var renamed = volume
+        renamed.name = name
+        store(renamed)
+        // The event is added under both names, because people search for either.
+        for object in [volume, renamed] { note(entry, object, .volumeChanged, "\(volume.subject) was renamed to \"\(name)\".") }
+    }
+
+    private mutating func assign(_ volume: Volume, to group: AccountGroup, _ entry: PoolEntry) throws(Refused) {
+        guard group.id != volume.group else { return }
+        // The former group would keep its access through the machine or the template.
+        let isUsed = volume.kind == .templateDisk || machines(having: volume).contains { machines[$0]?.group != group.id }
+        if isUsed, !volume.isApproved, let user = user(of: volume, seenBy: sight(of: entry.principal)) {
+            throw Refused(.volumeInUse, "\(volume.subject) cannot go to another group, because \(user.words). \(user.cure)")
+        }
+        try requireIdle(volume)
+        try checkQuota(of: group.id, for: volume.size)
+        var changed = volume
+        changed.group = group.id
+        if volume.owner.flatMap({ accounts[$0] })?.groups.contains(group.id) != true { changed.owner = nil }
+        store(changed)
+        note(entry, changed, .volumeChanged, "\(volume.subject) now belongs to group \"\(group.name)\".")
     }
 
     private mutating func resize(_ volume: Volume, to size: Mebibytes, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -132,7 +164,7 @@ extension PoolState {
         try requireRoomForJob()
         let growth = size - volume.size
         try checkQuota(of: volume.group, for: growth)
-        try requireSpace([volume.repository: growth])
+        try RepositoryRoom(self).require([(volume.repository, growth, .zero)])
         var resizing = volume
         resizing.state = .resizing(newTask)
         resizing.reserved = growth

@@ -4,6 +4,7 @@ extension PoolStorage {
     /// A pool without managed storage adds nothing, so agents that do not know it compute the same digest.
     func add(to digest: inout StateDigest) {
         let content = content
+        if !content.claims.all.isEmpty { digest.add(content.claims.digest) }
         guard content.nextVolume > 1 || !content.repositories.isEmpty else { return }
         digest.add("storage")
         digest.add(content.nextVolume)
@@ -26,6 +27,7 @@ extension Repository {
         digest.add(place.location)
         digest.add(place.identity)
         digest.add(job?.number ?? 0)
+        digest.add(overcommitPercent)
         digest.add(changedAt.number)
     }
 }
@@ -56,6 +58,11 @@ extension Volume {
         digest.add(isApproved)
         digest.add(isFirstBoot)
         digest.add(reserved.count)
+        digest.add(label.identity)
+        digest.add(madeWith?.number ?? 0)
+        digest.add(wasReady)
+        digest.add(isRaw)
+        digest.add(Int(uploadBytes))
         digest.add(changedAt.number)
         return digest.result
     }
@@ -92,6 +99,7 @@ extension PackageMember {
     fileprivate func add(to digest: inout StateDigest) {
         digest.add(name)
         digest.add(format.rawValue)
+        digest.add(isUnrecognised)
         for number in [Int(offset), Int(length), size.count] { digest.add(number) }
     }
 }
@@ -106,6 +114,7 @@ extension StorageJob {
         digest.add(isCancelled)
         digest.add(onlyServer?.number ?? 0)
         digest.add(failure ?? "")
+        digest.add(isSnapshot)
     }
 }
 
@@ -120,6 +129,8 @@ extension StorageJobSubject {
             digest.add(3, volume.number)
             digest.add(size.count)
         case .delete(let volume): digest.add(4, volume.number)
+        case .takeOver(let repository): digest.add(5, repository.number)
+        case .emptyBin(let repository): digest.add(6, repository.number)
         }
     }
 }
@@ -153,6 +164,9 @@ extension VolumeOrigin {
         case .adopted(let file):
             digest.add(7)
             digest.add(file)
+        case .restored(let entry, let size):
+            digest.add(8, UInt64(size.count))
+            digest.add(entry)
         }
     }
 }

@@ -9,6 +9,7 @@ struct PoolStorage: Sendable {
         var volumes = VolumeTable()
         var templates: [TemplateID: Template] = [:]
         var jobs = StorageJobTable()
+        var claims = DiskClaimTable()
         var nextVolume: UInt64 = 1
     }
 
@@ -26,6 +27,7 @@ extension PoolState {
     package var repositories: [RepositoryID: Repository] { storage.content.repositories }
     package var volumes: VolumeTable { storage.content.volumes }
     package var templates: [TemplateID: Template] { storage.content.templates }
+    package var diskClaims: DiskClaimTable { storage.content.claims }
     /// The jobs that have not ended.
     package var storageJobs: [TaskID: StorageJob] { storage.content.jobs.all }
 
@@ -41,6 +43,12 @@ extension PoolState {
     }
 
     // MARK: Changing
+
+    mutating func claim(_ claims: [DiskClaim], of id: VirtualMachineID, on server: ServerID) throws(Refused) -> CommandResult {
+        try DiskUse(self).check(claims, of: try existing(id), on: server)
+        storage.change { $0.claims.merge(claims, of: id) }
+        return .none
+    }
 
     mutating func insert(_ volume: Volume) {
         let path = path(of: volume)

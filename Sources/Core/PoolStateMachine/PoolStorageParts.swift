@@ -6,6 +6,7 @@ package struct PoolStorageParts: Sendable {
     package var volumes: [Volume] = []
     package var templates: [Template] = []
     package var jobs: [StorageJob] = []
+    package var claims: [VirtualMachineID: [DiskClaim]] = [:]
     package var nextVolume: UInt64 = 1
 
     package init() {}
@@ -20,6 +21,7 @@ extension PoolStorage {
         parts.templates = content.templates.values.sorted { $0.id < $1.id }
         parts.jobs = content.jobs.all.values.sorted { $0.id < $1.id }
         parts.nextVolume = content.nextVolume
+        parts.claims = content.claims.all
         return parts
     }
 
@@ -38,6 +40,7 @@ extension PoolStorage {
         }
         for template in parts.templates { content.templates[template.id] = template }
         for job in parts.jobs { content.jobs.store(job) }
+        for (machine, claims) in parts.claims { content.claims.set(claims, of: machine) }
         self.init(content)
     }
 

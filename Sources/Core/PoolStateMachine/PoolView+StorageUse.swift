@@ -24,6 +24,14 @@ extension PoolView {
     /// The machines that have a volume, by number.
     package func machines(having volume: Volume) -> [VirtualMachine] { state.machines(having: volume).compactMap { machine($0) } }
 
+    /// The machines that have a file, under this path or another one, by number.
+    package func machines(havingFile path: String) -> [VirtualMachine] {
+        DiskUse(state).machines(excluding: MachineDisk(path, .write)).compactMap { machine($0) }
+    }
+
+    /// Whether a volume has this path. This is true also for volumes that the reader does not see.
+    package func isTaken(path: String) -> Bool { state.volumes.at(path) != nil }
+
     /// The template that has a volume.
     package func template(having volume: Volume) -> Template? { state.template(having: volume).flatMap { template($0.id) } }
 
@@ -35,4 +43,9 @@ extension PoolView {
 
     /// The name of an account that owns something. Everybody who sees the object sees it.
     package func ownerName(_ id: AccountID) -> String? { state.accounts[id]?.name }
+}
+
+extension PoolView {
+    /// Whether a machine writes to the volume now.
+    package func isWritten(_ volume: VolumeID) -> Bool { DiskUse(state).writer(of: volume) != nil }
 }

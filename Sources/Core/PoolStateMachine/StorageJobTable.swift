@@ -48,7 +48,7 @@ extension StorageJobSubject {
     var source: VolumeID? {
         switch self {
         case .make(_, .copy(.numbered(let source), _)), .make(_, .imported(.numbered(let source), _)): source
-        case .make, .prepare, .resize, .delete: nil
+        case .make, .prepare, .takeOver, .emptyBin, .resize, .delete: nil
         }
     }
 
@@ -56,7 +56,15 @@ extension StorageJobSubject {
     var volume: VolumeID? {
         switch self {
         case .make(let volume, _), .resize(let volume, _), .delete(let volume): volume
-        case .prepare: nil
+        case .prepare, .takeOver, .emptyBin: nil
+        }
+    }
+
+    /// The repository, if the step is about a whole one.
+    var repository: RepositoryID? {
+        switch self {
+        case .prepare(let repository), .takeOver(let repository), .emptyBin(let repository): repository
+        case .make, .resize, .delete: nil
         }
     }
 }

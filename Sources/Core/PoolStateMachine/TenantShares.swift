@@ -36,6 +36,7 @@ struct TenantShares {
                 1, own: state.templates.values.count { Tenant(owner: $0.owner, group: $0.group) == tenant }, state.templates.count,
                 of: PoolLimits.templates, .tooManyTemplates, "templates", "Delete a template with `ovm template rm`")
             try checkVolumes(adding: definition.volumes.count, for: tenant)
+        case .volume(_, .assign(let group)): try checkVolumes(adding: 1, for: Tenant(owner: nil, group: try state.number(of: group)))
         case .volume(let reference, .resize), .volume(let reference, .delete):
             try checkJobs(of: state.volume(reference).flatMap { Tenant(owner: $0.owner, group: $0.group) })
         case .createRule:

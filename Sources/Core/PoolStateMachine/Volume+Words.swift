@@ -21,6 +21,8 @@ extension VolumeKind {
 }
 
 extension Volume {
+    static let keptFile = "The file was kept, because the pool did not make it. `ovm storage check` lists such files."
+
     /// The volume at the beginning of a sentence: `Disk "data"`.
     var subject: String { kind.subject(name) }
 

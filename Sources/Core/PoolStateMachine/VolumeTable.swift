@@ -11,6 +11,8 @@ package struct VolumeTable: Sendable {
     private var byRepository: [RepositoryID: Set<VolumeID>] = [:]
     /// The space of each repository that unfinished volumes may still take.
     private var reserved: [RepositoryID: Mebibytes] = [:]
+    /// The sizes of the volumes of each repository together, without those that have failed.
+    private var sizes: [RepositoryID: Mebibytes] = [:]
     private var byGroup: [GroupID: GroupShare] = [:]
     /// The sum of the digests of all volumes. To compute it anew would read 100,000 volumes.
     private(set) var digest: UInt64 = 0
@@ -41,6 +43,8 @@ package struct VolumeTable: Sendable {
     package func of(_ repository: RepositoryID) -> [VolumeID] { (byRepository[repository] ?? []).sorted() }
     package func count(of repository: RepositoryID) -> Int { byRepository[repository]?.count ?? 0 }
     package func reservedSpace(of repository: RepositoryID) -> Mebibytes { reserved[repository] ?? .zero }
+
+    func size(of repository: RepositoryID) -> Mebibytes { sizes[repository] ?? .zero }
     package func size(of group: GroupID) -> Mebibytes { byGroup[group]?.size ?? .zero }
     func count(of group: GroupID) -> Int { byGroup[group]?.count ?? 0 }
 
@@ -61,10 +65,12 @@ package struct VolumeTable: Sendable {
         add(volume)
     }
 
-    /// - Precondition: the volume exists. Its name, repository and file have not changed.
+    /// - Precondition: the volume exists. Its repository and file have not changed. No other volume has its name.
     mutating func replace(_ volume: Volume) {
         guard let former = volumes[volume.id] else { preconditionFailure("volume \(volume.id) does not exist") }
         subtract(former)
+        byName[former.name] = nil
+        byName[volume.name] = volume.id
         volumes[volume.id] = volume
         add(volume)
     }
@@ -82,6 +88,7 @@ package struct VolumeTable: Sendable {
     /// A sum of zero has no entry. So equal tables have equal sums, whatever was added and removed before.
     private mutating func add(_ volume: Volume) {
         digest &+= volume.digestOfState
+        if volume.allocation > .zero { sizes[volume.repository] = size(of: volume.repository) + volume.allocation }
         if volume.reserved > .zero { reserved[volume.repository] = reservedSpace(of: volume.repository) + volume.reserved }
         guard let group = volume.group else { return }
         byGroup[group] = GroupShare(count: count(of: group) + 1, size: size(of: group) + volume.sizeInQuota)
@@ -89,6 +96,8 @@ package struct VolumeTable: Sendable {
 
     private mutating func subtract(_ volume: Volume) {
         digest &-= volume.digestOfState
+        let allocated = size(of: volume.repository) - volume.allocation
+        sizes[volume.repository] = allocated > .zero ? allocated : nil
         let space = reservedSpace(of: volume.repository) - volume.reserved
         reserved[volume.repository] = space > .zero ? space : nil
         guard let group = volume.group else { return }
@@ -101,9 +110,15 @@ package struct VolumeTable: Sendable {
         if byName != other.byName { return "The lookup table for volume names is wrong." }
         if byPath != other.byPath { return "The lookup table for volume paths is wrong." }
         if byRepository != other.byRepository { return "The lookup table for the volumes of each repository is wrong." }
-        if reserved != other.reserved { return "The stored reservations of the repositories differ from the computed ones." }
+        if reserved != other.reserved || sizes != other.sizes {
+            return "The stored reservations of the repositories differ from the computed ones."
+        }
         if byGroup != other.byGroup { return "The stored disk usage of a group differs from the computed usage." }
         if digest != other.digest { return "The stored digest of the volumes differs from the computed digest." }
         return nil
     }
+}
+
+extension Volume {
+    fileprivate var allocation: Mebibytes { if case .failed = state { .zero } else { sizeInQuota } }
 }

@@ -45,6 +45,7 @@ export const ACTIONS = {
   detach: { word: "Detach", danger: DESTRUCTIVE },
   "delete-machine": deletion("", "The pool forgets the machine and its configuration. This cannot be undone."),
   "delete-volume": deletion(""),
+  "empty-bin": deletion("the bin of", "Its deleted disks cannot be restored afterwards.", "Empty"),
   "delete-template": deletion("template", "The template is deleted together with its disks."),
   "delete-tag": deletion("tag", "Rules and filters with this tag no longer select the machine."),
   "delete-rule": deletion("rule", "The pool no longer follows this rule when it places machines."),

@@ -119,7 +119,7 @@ function Dialogs({ shown, machine, view, onClose }) {
   const path = `/vms/${part(machine.name)}`;
   const disks = machine.requirements.diskPaths
     .map((disk) => view.volumeAt(disk))
-    .filter((volume) => volume?.kind === "disk" && volume.machines.length === 1)
+    .filter((volume) => volume?.madeWith === machine.name && volume.machines.length === 1)
     .map((volume) => `${volume.name} (${size(volume.sizeMiB)})`);
   if (shown === "migrate") return html`<${MigrateDialog} machine=${machine} onClose=${onClose} />`;
   if (shown === "rename") {
@@ -152,7 +152,7 @@ function Dialogs({ shown, machine, view, onClose }) {
           <${Check}
             name="disks"
             label=${`Also delete its disks: ${disks.join(", ")}`}
-            help="Otherwise they stay in the storage."
+            help="Otherwise they stay in the storage. Disks that were only attached always stay."
           />
         `}
       <//>

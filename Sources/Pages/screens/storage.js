@@ -9,9 +9,10 @@ import { upload } from "../base/upload.js";
 import { count, percent, size, storageStatus } from "../base/words.js";
 import { Button, Card, Empty, Heading, IconButton, ProblemBox, Progress, Tabs } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
-import { Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
+import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
 import { Icon, Status } from "../components/icon.js";
 import { LargerDialog, TemplateDialog } from "../components/volume-parts.js";
+import { RepositoryMenu } from "../components/repository-parts.js";
 
 const plainName = (file) => file.replace(/\.[^.]*$/, "").replace(/[^A-Za-z0-9._-]+/g, "-");
 
@@ -30,7 +31,7 @@ function UploadDialog({ kind, mayFetch, onClose }) {
       action="Upload"
       onClose=${onClose}
       onSubmit=${async (form) => {
-        const fields = { name: form.get("name"), kind };
+        const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined };
         if (form.get("url")) return request("POST", "/volumes", { body: { ...fields, url: form.get("url") } });
         report(0);
         return upload(form.get("file"), fields, report).finally(() => report(null));
@@ -59,6 +60,7 @@ function UploadDialog({ kind, mayFetch, onClose }) {
         />
       `}
       <${Field} label="Name" name="name" value=${name} onInput=${(event) => type(event.target.value)} required />
+      ${kind === "iso" && html`<${Check} name="raw" label="Accept a file that is no complete ISO file" />`}
       ${share !== null && html`
         <${Progress} permille=${share * 1000} label="Upload" />
         <p class="note" role="status">
@@ -92,7 +94,7 @@ function DeleteDialog({ volume, onClose }) {
       names=${[volume.name]}
       onClose=${onClose}
       onSubmit=${() => request("DELETE", isComplete ? `/volumes/${part(volume.name)}` : `/tasks/${volume.task}`)}>
-      <p>${isComplete ? "Its data is deleted." : "It is not complete. This stops its task, and deletes what is there."}</p>
+      <p>${isComplete ? "Its data stays in the bin for a day, or until the space is needed." : "It is not complete. This stops its task, and deletes what is there."}</p>
     <//>
   `;
 }
@@ -101,13 +103,14 @@ function DeleteDialog({ volume, onClose }) {
  * Makes a disk from each disk image in an uploaded file. The file stays until somebody deletes it. `made`: the images that an earlier attempt
  * has used.
  */
-async function makeDisks({ file, made }, name) {
+async function makeDisks({ file, made }, name, isRaw) {
   // The server explains why a file without any disk image is refused.
   const images = file.contents.members.length ? file.contents.members : [{}];
   for (const [index, image] of images.entries()) {
     if (made.has(index)) continue;
     const own = index ? `${name}-${index + 1}` : name;
-    await request("POST", "/volumes", { body: { name: own, importFrom: file.name, member: image.name } });
+    const format = isRaw && image.unrecognised ? "raw" : undefined;
+    await request("POST", "/volumes", { body: { name: own, importFrom: file.name, member: image.name, format } });
     made.add(index);
   }
 }
@@ -148,8 +151,11 @@ function Packages({ view, canAct, run }) {
         title=${`Make a disk from ${dialog.file.name}`}
         action="Create"
         onClose=${() => open(null)}
-        onSubmit=${(form) => makeDisks(dialog, form.get("name"))}>
+        onSubmit=${(form) => makeDisks(dialog, form.get("name"), form.has("raw"))}>
         <${Field} label="Name" name="name" value=${`${dialog.file.name}-disk`} required data-focus />
+        ${dialog.file.contents.members.some((image) => image.unrecognised) && html`
+          <${Check} name="raw" label="Use it as raw data" help="It has no known and complete partition table or file system." />
+        `}
       <//>
     `}
     ${dialog && !dialog.made && html`
@@ -172,6 +178,7 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         () => run("PATCH", `/volumes/${part(volume.name)}`, { approved: true }),
       ],
     kind === "disk" && ["Make it larger", "edit", () => open({ volume, isGrowing: true })],
+    ["Rename, or give to a group", "edit", () => open({ volume, isChanging: true })],
     isDeletable(volume) && menuItem("delete-volume", () => open({ volume, isDeleting: true })),
   ];
   const title = kind === "iso" ? "ISO files" : "Disks";
@@ -238,6 +245,20 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
       ${dialog?.isUpload && html`<${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => open(null)} />`}
       ${dialog?.isDeleting && html`
         <${DeleteDialog} volume=${view.volumes.get(dialog.volume.id) ?? dialog.volume} onClose=${() => open(null)} />
+      `}
+      ${dialog?.isChanging && html`
+        <${FormDialog}
+          title=${`Change ${dialog.volume.name}`}
+          action="Save"
+          onClose=${() => open(null)}
+          onSubmit=${(form) =>
+            request("PATCH", `/volumes/${part(dialog.volume.name)}`, {
+              body: { name: form.get("name"), group: form.get("group") || undefined },
+            })
+          }>
+          <${Field} label="Name" name="name" value=${dialog.volume.name} required data-focus help="Its file keeps its path." />
+          <${Field} label="Group" name="group" value=${dialog.volume.group ?? ""} required=${Boolean(dialog.volume.group)} />
+        <//>
       `}
       ${dialog?.isGrowing && html`<${LargerDialog} volume=${dialog.volume} onClose=${() => open(null)} />`}
       ${dialog && !dialog.isUpload && !dialog.volume && html`
@@ -346,6 +367,12 @@ function Repositories({ view, canApprove }) {
                   <span>
                     ${repository.location}, on ${repository.servers.join(", ") || "no server"}
                   </span>
+                  ${repository.capacityMiB > 0 && html`
+                    <span>
+                      ${size(repository.allocatedMiB)} allocated: ${percent(repository.allocatedMiB / repository.capacityMiB)} of at most${" "}
+                      ${repository.overcommitPercent} %
+                    </span>
+                  `}
                 </div>
                 <span class="load">
                   <span class="share">
@@ -354,6 +381,7 @@ function Repositories({ view, canApprove }) {
                   <span>${percent(used)}</span>
                   <small>${size(repository.freeMiB)} of ${size(repository.capacityMiB)} free</small>
                 </span>
+                ${canApprove && html`<${RepositoryMenu} repository=${repository} />`}
               </li>
             `;
           })}
@@ -369,7 +397,9 @@ function Repositories({ view, canApprove }) {
           action="Add"
           onClose=${() => add(false)}
           onSubmit=${(form) =>
-            request("POST", "/repositories", { body: { name: form.get("name"), [form.get("kind")]: form.get("place") } })
+            request("POST", "/repositories", {
+              body: { name: form.get("name"), [form.get("kind")]: form.get("place"), takeOver: form.has("takeOver") },
+            })
           }>
           <${Field} label="Name" name="name" required data-focus />
           <${Field}
@@ -381,6 +411,7 @@ function Repositories({ view, canApprove }) {
             ]}
           />
           <${Field} label="Place on the servers" name="place" placeholder="/OVS" required />
+          <${Check} name="takeOver" label="Take it over from another pool" help="The machines of that pool must not run any more." />
         <//>
       `}
     <//>

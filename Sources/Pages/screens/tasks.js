@@ -30,7 +30,7 @@ const TABS = { disk: "disks", iso: "images", package: "templates" };
 
 /** The page with the object of a task. Nothing if the object does not exist any more. */
 function pageOf(task, view) {
-  if (task.kind.endsWith("-repository")) return "/ui/storage?tab=repositories";
+  if (task.kind.endsWith("-repository") || task.kind === "empty-bin") return "/ui/storage?tab=repositories";
   if (task.kind.endsWith("-template")) return "/ui/storage";
   if (task.kind.endsWith("-volume")) {
     const volume = view.named("volumes", task.target);

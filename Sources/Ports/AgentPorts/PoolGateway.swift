@@ -78,3 +78,15 @@ package enum GatewayRead<Value: Sendable>: Sendable {
     /// No master was found within the time limit. `cause` is a sentence.
     case refused(cause: String, AnswerContext)
 }
+
+extension AsyncStream<LogIndex> {
+    /// Waits until the applied index differs from `index`, until `time` has passed, or until the task is cancelled.
+    package func change(from index: LogIndex, within time: Duration) async {
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { for await applied in self where applied != index { return } }
+            group.addTask { do { try await Task.sleep(for: time) } catch { return } }
+            await group.next()
+            group.cancelAll()
+        }
+    }
+}

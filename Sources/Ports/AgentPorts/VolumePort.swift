@@ -35,11 +35,33 @@ package protocol VolumePort: Sendable {
     /// Returns those of the files that certainly do not exist. The call ends within a few seconds. If the storage does not answer, nothing
     /// is missing.
     func missing(among files: [String], in place: RepositoryPlace) async -> Set<String>
+
+    /// Lists the pool's deleted volumes, the newest first.
+    func bin(of place: RepositoryPlace) async throws(VolumeError) -> [BinEntry]
+
+    /// Reads the descriptions that a repository has of machines, templates and volumes, by their names.
+    func descriptions(in place: RepositoryPlace) async throws(VolumeError) -> [String: String]
+
+    /// Writes descriptions to the disk. A nil text deletes one. Names have only `[a-z0-9.-]`.
+    func store(_ descriptions: [String: String?], in place: RepositoryPlace) async throws(VolumeError)
+
+    /// Finds out where absolute paths lead on this server. Paths that lead nowhere are left out.
+    ///
+    /// - Throws: an error if it cannot tell, for example because a file server does not answer.
+    func targets(of paths: [String], on server: ServerID) async throws(VolumeError) -> [String: DiskTarget]
 }
 
 // Storage that only tests use needs none of these.
 extension VolumePort {
     package func keepUploads() {}
+
+    package func bin(of place: RepositoryPlace) async throws(VolumeError) -> [BinEntry] { [] }
+
+    package func descriptions(in place: RepositoryPlace) async throws(VolumeError) -> [String: String] { [:] }
+
+    package func store(_ descriptions: [String: String?], in place: RepositoryPlace) async throws(VolumeError) {}
+
+    package func targets(of paths: [String], on server: ServerID) async throws(VolumeError) -> [String: DiskTarget] { [:] }
 
     package func survey(of place: RepositoryPlace) async throws(VolumeError) -> RepositorySurvey {
         RepositorySurvey(files: try await files(in: place))
@@ -96,6 +118,10 @@ package struct StoredFile: Hashable, Sendable {
     package let allocatedBytes: Int64
     /// The time of the last change, as the file system has it.
     package let changed: PoolTime
+    /// The volume that the file's note names. Nil if no pool has made or adopted the file.
+    package var label: VolumeLabel?
+    /// Nil unless the file has no note, and begins like a disk image that is not raw.
+    package var format: PackageMember.Format?
 
     package init(file: String, bytes: Int64, allocatedBytes: Int64, changed: PoolTime) {
         self.file = file
@@ -103,6 +129,41 @@ package struct StoredFile: Hashable, Sendable {
         self.allocatedBytes = allocatedBytes
         self.changed = changed
     }
+}
+
+/// A deleted volume in the bin of a repository.
+package struct BinEntry: Hashable, Sendable {
+    /// Its name in the bin. No other entry has it.
+    package let entry: String
+    package let label: VolumeLabel
+    package let bytes: Int64
+    package let allocatedBytes: Int64
+    package let deleted: PoolTime
+
+    package init(entry: String, label: VolumeLabel, bytes: Int64, allocatedBytes: Int64, deleted: PoolTime) {
+        self.entry = entry
+        self.label = label
+        self.bytes = bytes
+        self.allocatedBytes = allocatedBytes
+        self.deleted = deleted
+    }
+}
+
+/// The file or block device to which a path leads.
+package struct DiskTarget: Hashable, Sendable {
+    /// All names under which servers may know it, sorted.
+    package var parts: [DiskPart] = []
+    /// The repository that has the file, if there is one.
+    package var repository: UniqueIdentifier?
+    /// The path within that repository, or else the file's own name. Nil for a device without a file behind it.
+    package var file: String?
+    /// Whether the last component of the path is a symbolic link.
+    package var isLink = false
+    package var hasHardLinks = false
+    /// Whether another pool owns the repository.
+    package var isOfOtherPool = false
+
+    package init() {}
 }
 
 /// An error of the storage. `message` has one sentence with the cause, and one with the advice.

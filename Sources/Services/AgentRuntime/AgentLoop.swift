@@ -73,6 +73,7 @@ package actor AgentLoop {
             group.addTask { await self.readFacts() }
             group.addTask { await self.wantFactsAgain() }
             group.addTask { await self.useCertificates() }
+            group.addTask { await self.diskGuard?.watch() }
             let outcome = await self.awaitEnd()
             group.cancelAll()
             self.callQueue.finish()
@@ -294,11 +295,14 @@ package actor AgentLoop {
 
     // MARK: Slow work
 
+    private var diskGuard: DiskGuard? { ports.volumes.map { DiskGuard(server: core.identity.server, pool: self, volumes: $0) } }
+
     private nonisolated func serveCalls() async {
-        let ports = self.ports
+        let (ports, disks) = (self.ports, await diskGuard)
         await withDiscardingTaskGroup { group in
             for await call in calls {
                 group.addTask {
+                    if let refusal = await disks?.refusal(of: call) { return self.submit(refusal) }
                     if let answer = await call.perform(through: ports, tell: { self.submit($0) }) { self.submit(answer) }
                 }
             }

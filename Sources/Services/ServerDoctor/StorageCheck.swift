@@ -19,7 +19,8 @@ struct StorageCheck: Sendable {
                 folder = "/" + folder.split(separator: "/").dropLast().joined(separator: "/")
             }
             if !isRoot, access(folder, W_OK) != 0, errno == EACCES { return .skipped(.storage, "Only root can write to \(folder).") }
-            return Self.write(in: folder, else: .dataDirectoryUnusable)
+            let written = Self.write(in: folder, else: .dataDirectoryUnusable)
+            return written.status == .failed ? written : Self.space(in: folder) ?? written
         }
         return result ?? .failed(.dataDirectoryUnusable, "The data directory \(path) did not answer \(calls.within).")
     }
@@ -49,21 +50,21 @@ struct StorageCheck: Sendable {
         } catch {
             return .failed(.repositoryUnwritable, error.message)
         }
-        let mounted = mountPoints(in: "/proc/self/mounts")
-        let missing = mountPoints(in: "/etc/fstab").first { "\(place.location)/".hasPrefix("\($0)/") && !mounted.contains($0) }
-        guard let missing else { return .skipped(.storage, "This server does not have the repository at \(place.location).") }
+        guard let missing = MountTable(root: server.root).missingMount(above: place.location) else {
+            return .skipped(.storage, "This server does not have the repository at \(place.location).")
+        }
         return .failed(
             .repositoryUnwritable, "The repository at \(place.location) is missing, because \(missing) is not mounted.",
             fix: "Run `mount \(missing)`.")
     }
 
-    /// The second field of each line, without the entries that a boot does not mount: fstab(5).
-    private func mountPoints(in file: String) -> [String] {
-        (SystemFile.text(server.root + file) ?? "").split(separator: "\n").compactMap { line in
-            let fields = line.split(whereSeparator: \.isWhitespace)
-            guard fields.count >= 4, !fields[0].hasPrefix("#"), fields[1].hasPrefix("/") else { return nil }
-            return fields[3].split(separator: ",").contains("noauto") ? nil : "/" + fields[1].split(separator: "/").joined(separator: "/")
-        }
+    /// The agent halts when it cannot write, so the warning must come long before.
+    private static func space(in folder: String) -> CheckResult? {
+        var space = statvfs()
+        guard statvfs(folder, &space) == 0, space.f_blocks > 0 else { return nil }
+        let free = Double(space.f_bavail) * Double(space.f_frsize) / 1_048_576
+        guard free < 2_048, Double(space.f_bavail) < Double(space.f_blocks) / 10 || free < 64 else { return nil }
+        return .failed(.dataDiskNearlyFull, "The disk with the data directory \(folder) has only \(Int(free)) MiB free.")
     }
 
     private static func write(in folder: String, else fault: ServerFault) -> CheckResult {

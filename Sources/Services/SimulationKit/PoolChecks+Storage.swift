@@ -11,14 +11,15 @@ extension PoolChecks {
         case .createVolume, .createMachine, .createTemplate:
             for volume in reference.volumes.values { if case .making(let job) = volume.state { makers[volume.id] = job } }
             return nil
-        case .storageReported: return incompleteVolume(in: storage)
+        case .storageReported: return storage.touchedFile ?? incompleteVolume(in: storage)
         default: return nil
         }
     }
 
     /// A sentence about a ready volume without its complete content. Nil if there is none.
     func incompleteVolume(in storage: SimulatedStorage) -> String? {
-        for volume in reference.volumes.values.sorted(by: { $0.id < $1.id }) where volume.state.isComplete {
+        for volume in reference.volumes.values.sorted(by: { $0.id < $1.id })
+        where volume.state.isComplete && !storage.lost.contains(volume.label.identity) {
             let path = reference.path(of: volume)
             guard let file = storage.files[path] else { return "Volume \(volume.name) is ready, but \(path) does not exist." }
             guard file.job == makers[volume.id] else { return "Volume \(volume.name) is ready, but \(path) was made for another volume." }
@@ -29,9 +30,25 @@ extension PoolChecks {
 
     /// Checks that a machine that has started to run has complete disks.
     func volumeMissing(toRun machine: VirtualMachineID, _ storage: SimulatedStorage) -> String? {
-        for disk in trueDisks(of: machine) where reference.volumes.at(disk.path) != nil {
-            guard storage.files[disk.path]?.isComplete != true else { continue }
+        for disk in trueDisks(of: machine) {
+            guard let volume = reference.volumes.at(disk.path), !storage.lost.contains(volume.label.identity),
+                storage.files[disk.path]?.isComplete != true
+            else { continue }
             return "Virtual machine \(machine) runs, but its disk \(disk.path) is not complete."
+        }
+        return nil
+    }
+
+    /// Checks that only the server of a running machine takes its snapshot.
+    func snapshotBroken(_ operation: StorageOperation, on server: ServerID) -> String? {
+        guard case .snapshot(let clones) = operation else { return nil }
+        for path in clones.filter(\.isInUse).map(\.original.path) {
+            let writers = reference.machines.conflicting(with: MachineDisk(path, .read)).compactMap {
+                reference.machines[$0]?.placement?.server
+            }
+            if !writers.isEmpty, !writers.contains(server) {
+                return "Server \(server) clones \(path), but its machine runs on another server."
+            }
         }
         return nil
     }
@@ -49,7 +66,9 @@ extension PoolChecks {
             let isWaiting = job.server == nil && reference.activeServers.allSatisfy { $0.isInMaintenance || !$0.isSessionOpen }
             if !isWaiting { return "Storage task \(job.id) has not ended: \(reference.tasks[job.id]?.cause ?? "")" }
         }
-        for path in storage.files.keys.sorted() where reference.volumes.at(path) == nil { return "The file \(path) belongs to no volume." }
+        for path in storage.files.keys.sorted() where reference.volumes.at(path) == nil && storage.foreign[path] == nil {
+            return "The file \(path) belongs to no volume."
+        }
         let lost = storage.drafts.keys.filter { reference.storageJobs[$0.attempt.job] == nil }.map(\.path).min()
         return lost.map { "A draft of \($0) was left." }
     }

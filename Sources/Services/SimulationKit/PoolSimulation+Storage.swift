@@ -29,6 +29,7 @@ extension PoolSimulation {
             return violated("Servers \(rival.id) and \(server.id) work on storage task \(attempt.job) at the same time.")
         }
         server.storageWork[attempt] = SimulatedStorageWork(operation: operation)
+        if let sentence = checks.snapshotBroken(operation, on: server.id) { violated(sentence) }
         queueStep(of: attempt, on: server)
     }
 
@@ -63,27 +64,27 @@ extension PoolSimulation {
 
     /// - Returns: the result after the last step.
     private func advance(_ work: SimulatedStorageWork, _ attempt: StorageAttempt) -> StorageOperationResult? {
-        if let (path, size) = work.operation.product { return make(path, size, work, attempt) }
+        if let (place, size) = work.operation.product { return make(place, size, work, attempt) }
         if !isHealing, random.happens(settings.faults.storageFailureMillionths) { return .failed(cause: "The storage failed.") }
         switch work.operation {
         case .prepare(let place):
             storage.identity = storage.identity ?? place.identity
             return .done(StorageFindings(identity: storage.identity))
-        case .resize(let place, let size): return storage.grow(place.path, to: size)
-        case .adopt(let place): return storage.grow(place.path, to: .zero)
+        case .resize(let place, let size): return storage.grow(place, to: size)
+        case .adopt(let place): return storage.grow(place, to: .zero)
         case .delete(let place):
             if let sentence = checks.use(of: place.path) { violated("The disk \(place.path) was deleted, but \(sentence).") }
-            storage.delete(place.path)
-            return .done(StorageFindings())
+            return storage.delete(place, trustsName: plantedBug == .deletesByName)
         default: preconditionFailure("\(work.operation) makes a volume")
         }
     }
 
     /// Makes a new volume: it deletes old drafts, begins a draft, completes it, and gives it the final name.
     private func make(
-        _ path: String, _ size: Mebibytes, _ work: SimulatedStorageWork, _ attempt: StorageAttempt
+        _ place: VolumePlace, _ size: Mebibytes, _ work: SimulatedStorageWork, _ attempt: StorageAttempt
     ) -> StorageOperationResult? {
-        if work.steps == 0 { return storage.begin(path, as: attempt, forgets: plantedBug == .forgetsDrafts) }
+        let path = place.path
+        if work.steps == 0 { return storage.begin(place, as: attempt, forgets: plantedBug == .forgetsDrafts) }
         if work.isCancelled {
             storage.discard(path, of: attempt.job)
             return .cancelled
@@ -93,13 +94,15 @@ extension PoolSimulation {
             return .failed(cause: "The storage is full.")
         }
         switch work.steps {
-        case 1: storage.write(path, as: attempt, size: size, isComplete: false)
+        case 1: storage.write(place, as: attempt, size: size, isComplete: false)
         case 2 where plantedBug == .namesUnfinishedVolumes: break
         case 2:
-            if case .copy(_, let original, _) = work.operation, storage.files[original.path]?.isComplete != true {
+            if case .copy(_, let original, _) = work.operation, storage.files[original.path]?.isComplete != true,
+                !storage.lost.contains(original.label.identity)
+            {
                 violated("The volume \(path) was copied from \(original.path), which is not complete.")
             }
-            storage.write(path, as: attempt, size: size, isComplete: true)
+            storage.write(place, as: attempt, size: size, isComplete: true)
         default: return storage.publish(path, as: attempt)
         }
         return nil

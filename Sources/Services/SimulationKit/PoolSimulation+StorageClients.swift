@@ -15,6 +15,7 @@ extension PoolSimulation {
             let place = RepositoryPlace(kind: .folder, location: Self.repositoryLocation, identity: random.identifier())
             return .addRepository(RepositoryDefinition(name: name, place: place, server: nil))
         }
+        storage.disturb(repository.place, settings.faults.foreignFileMillionths, known: checks.reference.volumes, &random)
         let size = Mebibytes(100 * (1 + random.below(20)))
         let volume = random.choice(volumesInOrder)
         switch random.below(10) {

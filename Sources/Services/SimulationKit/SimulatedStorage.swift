@@ -1,3 +1,4 @@
+import PoolStateMachine
 import PoolModel
 
 /// The files of the repository that all simulated servers share. They survive every fault.
@@ -6,6 +7,8 @@ struct SimulatedStorage {
     struct File: Hashable {
         /// The task that made it.
         let job: TaskID
+        /// The volume that its note names. Nil for a file that no pool has made.
+        var volume: UniqueIdentifier?
         var size: Mebibytes
         var isComplete = false
     }
@@ -20,6 +23,47 @@ struct SimulatedStorage {
     /// The volumes, by their paths.
     private(set) var files: [String: File] = [:]
     private(set) var drafts: [Draft: File] = [:]
+    /// The files that the pool must never change: those that it did not make, and those that have come back from a backup.
+    private(set) var foreign: [String: File] = [:]
+    /// The volumes whose files a backup has replaced or taken away.
+    private(set) var lost: Set<UniqueIdentifier> = []
+    private var backup: [String: File]?
+
+    // MARK: Faults
+
+    /// Sometimes puts a file where a client may want a volume, and sometimes takes the repository back in time.
+    mutating func disturb(_ place: RepositoryPlace, _ millionths: Int, known: VolumeTable, _ random: inout SplitMix64) {
+        guard random.happens(millionths) else { return }
+        guard random.below(2) == 0 else { return travel(known: Set(known.values.map(\.label.identity))) }
+        plant(at: place.path(of: "disks/\(random.below(2) == 0 ? "disk" : "copy")\(random.below(6)).img"))
+    }
+
+    private mutating func plant(at path: String) {
+        guard files[path] == nil else { return }
+        files[path] = File(job: TaskID(0), size: Mebibytes(1), isComplete: true)
+        foreign[path] = files[path]
+    }
+
+    /// Makes a backup, or takes the volumes back to the time of the last one.
+    ///
+    /// - Parameter known: the volumes of the pool.
+    private mutating func travel(known: Set<UniqueIdentifier>) {
+        guard let former = backup else {
+            backup = files
+            return
+        }
+        for (path, file) in files where former[path] != file { if let volume = file.volume { lost.insert(volume) } }
+        // A volume that is being deleted may come back or not, so its file stays as it is.
+        let returning = former.filter { path, file in files[path]?.volume == file.volume || !(file.volume.map(known.contains) ?? false) }
+        files = returning
+        foreign = files.filter { !($0.value.volume.map(known.contains) ?? false) }
+        backup = nil
+    }
+
+    /// A sentence about a foreign file that has changed. Nil if there is none.
+    var touchedFile: String? {
+        foreign.keys.sorted().first { files[$0] != foreign[$0] }.map { "The foreign file \($0) was changed or deleted." }
+    }
 
     // MARK: Steps of a new volume
 
@@ -27,17 +71,19 @@ struct SimulatedStorage {
     ///
     /// - Parameter forgets: a planted bug. The drafts stay.
     /// - Returns: the size of the volume if one of these attempts has finished it.
-    mutating func begin(_ path: String, as attempt: StorageAttempt, forgets: Bool) -> StorageOperationResult? {
+    mutating func begin(_ place: VolumePlace, as attempt: StorageAttempt, forgets: Bool) -> StorageOperationResult? {
+        let path = place.path
         if let file = files[path] {
-            return file.job == attempt.job
+            return file.job == attempt.job && file.volume == place.label.identity
                 ? .done(StorageFindings(size: file.size)) : .failed(cause: "\(path) exists already. Choose another name.")
         }
         if !forgets { discard(path, of: attempt.job) }
         return nil
     }
 
-    mutating func write(_ path: String, as attempt: StorageAttempt, size: Mebibytes, isComplete: Bool) {
-        drafts[Draft(path: path, attempt: attempt)] = File(job: attempt.job, size: size, isComplete: isComplete)
+    mutating func write(_ place: VolumePlace, as attempt: StorageAttempt, size: Mebibytes, isComplete: Bool) {
+        drafts[Draft(path: place.path, attempt: attempt)] = File(
+            job: attempt.job, volume: place.label.identity, size: size, isComplete: isComplete)
     }
 
     /// Gives a draft its final name. It never replaces another file.
@@ -55,13 +101,20 @@ struct SimulatedStorage {
 
     // MARK: Other operations
 
-    mutating func grow(_ path: String, to size: Mebibytes) -> StorageOperationResult {
-        guard let file = files[path] else { return .failed(cause: "\(path) is missing. Look at the storage.") }
+    mutating func grow(_ place: VolumePlace, to size: Mebibytes) -> StorageOperationResult {
+        let path = place.path
+        guard let file = files[path], file.volume == place.label.identity else {
+            return .failed(cause: "\(path) is missing. Look at the storage.")
+        }
         files[path]?.size = max(file.size, size)
         return .done(StorageFindings(size: max(file.size, size)))
     }
 
-    mutating func delete(_ path: String) { files[path] = nil }
+    /// - Parameter trustsName: a planted bug. The note is not read.
+    mutating func delete(_ place: VolumePlace, trustsName: Bool) -> StorageOperationResult {
+        if trustsName || files[place.path]?.volume == place.label.identity { files[place.path] = nil }
+        return .done(StorageFindings(isFileKept: files[place.path] != nil))
+    }
 }
 
 /// One storage operation in an agent's process. It goes on step by step, and the process or its server can die between two steps.
@@ -73,14 +126,15 @@ struct SimulatedStorageWork {
 }
 
 extension StorageOperation {
-    /// The path and the size of the new volume. Nil if the operation makes none.
-    var product: (path: String, size: Mebibytes)? {
+    /// The place and the size of the new volume. Nil if the operation makes none.
+    var product: (place: VolumePlace, size: Mebibytes)? {
         switch self {
-        case .create(let place, let size), .copy(let place, _, let size): (place.path, size)
-        case .receive(let place, _, let bytes, _): (place.path, Mebibytes(Int(bytes >> 20)))
-        case .download(let place, _, _, _), .writeFirstBoot(let place, _): (place.path, Mebibytes(1))
-        case .importDisk(let place, _, let member): (place.path, member.size)
-        case .prepare, .adopt, .resize, .delete: nil
+        case .create(let place, let size), .copy(let place, _, let size): (place, size)
+        case .snapshot(let clones): clones.first.map { ($0.place, $0.size) }
+        case .receive(let place, _, let bytes, _): (place, Mebibytes(Int(bytes >> 20)))
+        case .download(let place, _, _, _), .writeFirstBoot(let place, _), .restore(let place, _): (place, Mebibytes(1))
+        case .importDisk(let place, _, let member): (place, member.size)
+        case .prepare, .takeOver, .emptyBin, .adopt, .resize, .delete: nil
         }
     }
 }

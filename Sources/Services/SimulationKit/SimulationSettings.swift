@@ -77,6 +77,8 @@ package struct SimulationFaults: Hashable, Sendable {
     package var storageFailureMillionths = 10_000
     /// The probability that an agent crashes just after a step of a storage operation.
     package var crashDuringStorageMillionths = 20_000
+    /// The probability that, at a request about storage, a foreign file appears, or the repository is saved or taken back in time.
+    package var foreignFileMillionths = 100_000
     /// A guest powers off, reboots or crashes by itself.
     package var guestEndMilliseconds = 3_000
     /// For up to 3 s, each write to a disk takes up to 200 ms.
@@ -126,6 +128,7 @@ package struct SimulationFaults: Hashable, Sendable {
         faults.stubbornGuestMillionths = 0
         faults.storageFailureMillionths = 0
         faults.crashDuringStorageMillionths = 0
+        faults.foreignFileMillionths = 0
         return faults
     }
 }
@@ -184,6 +187,8 @@ package enum PlantedBug: String, Hashable, Sendable, CaseIterable {
     case misreadsDisks
     /// A volume gets its final name before its content is complete.
     case namesUnfinishedVolumes
+    /// A deletion takes the name of a file as the proof that the pool has made it.
+    case deletesByName
     /// The next attempt of a storage task leaves the drafts of former ones.
     case forgetsDrafts
     /// A client receives its answer immediately, before the write is committed.

@@ -71,11 +71,12 @@ struct PackageUseTests {
             default: .answer(status: 404, body: gone)
             }
         } claim: { client, _ in
-            let kept = try await client.deleteMachineWithDisks("web01").kept
+            let fates = try await client.deleteMachineWithDisks("web01").fates
 
             #expect(
-                kept == [
-                    "Disk \"data\" was kept, because it is used by db01.", "/dev/sdb was kept, because the pool does not manage that file.",
+                fates == [
+                    "Disk \"own\" was deleted.", "Disk \"data\" was kept, because it is used by db01.",
+                    "/dev/sdb was kept, because the pool does not manage that file.",
                 ])
         }
     }

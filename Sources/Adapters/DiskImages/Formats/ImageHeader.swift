@@ -85,6 +85,8 @@ private struct ForeignFormat {
         ForeignFormat("CD001".utf8, at: 0x8001, "is an ISO file", "Upload it with `ovm iso upload`."),
         ForeignFormat("# Disk Descr".utf8, manyFiles, convertAll),
         ForeignFormat("COWD".utf8, manyFiles, convertAll),
+        ForeignFormat(
+            [0xBE, 0xBA, 0xFE, 0xCA, 0, 0, 0, 0], "is a snapshot of ESXi (SESparse), which has only the changes of a disk", convertAll),
         ForeignFormat([0x7F, 0x10, 0xDA, 0xBE], at: 0x40, "has the unsupported format VDI (VirtualBox)", convert),
         ForeignFormat("QED".utf8 + [0], "has the unsupported format QED", convert),
         ForeignFormat("WithoutFreeSpace".utf8, "is a Parallels disk image, which ovm cannot read", convert),

@@ -44,7 +44,9 @@ extension Sandbox.Job {
         let sectors = (member.length + ImageHeader.sectorBytes - 1) / ImageHeader.sectorBytes
         let place = member.offset == 0 ? "" : "\"offset\":\(member.offset),\"size\":\(sectors * ImageHeader.sectorBytes),"
         let part = "{\"driver\":\"raw\",\(place)\"file\":\(file)}"
-        return member.format == .raw ? part : "{\"driver\":\"\(member.format.rawValue)\",\"backing\":null,\"file\":\(part)}"
+        // For most makers, QEMU would compute the size from cylinders and heads, and lose the last sectors.
+        let size = member.format == .vhd ? "\"force_size_calc\":\"current_size\"," : ""
+        return member.format == .raw ? part : "{\"driver\":\"\(member.format.rawValue)\",\(size)\"backing\":null,\"file\":\(part)}"
     }
 }
 

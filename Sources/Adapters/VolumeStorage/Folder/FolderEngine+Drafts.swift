@@ -5,9 +5,9 @@ import PoolModel
 // A volume gets its name in these steps: its draft and its note are on disk; the draft gets the volume's name as a second name; the note
 // gets its name; the draft's name is deleted; the folder is synced. A server that finds both names on one file finishes the other steps.
 extension FolderEngine {
-    func begin(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings? {
-        let location = try make(file)
-        if let findings = try finish(location, attempt.job) { return findings }
+    func begin(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings? {
+        let location = try make(volume.file)
+        if let findings = try finish(location, volume.label, attempt.job) { return findings }
         let drafts = try ownDrafts(location, attempt)
         for draft in drafts { try location.folder.remove(draft.text) }
         return nil
@@ -33,22 +33,22 @@ extension FolderEngine {
     }
 
     func publish(
-        _ file: String, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
+        _ volume: VolumePlace, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
     ) throws(StorageStop) -> StorageFindings {
-        let location = try make(file)
+        let location = try make(volume.file)
         let (folder, name) = (location.folder, DraftName(location.name, attempt))
         guard let draft = try folder.open(name.text, O_RDWR) else {
             // Another attempt has deleted the draft, because it has finished the volume, or because it is a later one.
-            guard let findings = try finish(location, attempt.job) else { throw .cancelled }
+            guard let findings = try finish(location, volume.label, attempt.job) else { throw .cancelled }
             return findings
         }
         if try draft.status().bytes < size.bytes { try draft.setLength(size.bytes) }
         try draft.sync()
-        let note = VolumeNote(pool: pool.description, job: attempt.job.number, sha256: digest?.hexadecimal)
+        let note = VolumeNote(volume.label, of: pool, job: attempt.job, digest: digest)
         try folder.write(SmallDocument.encode(note), to: DraftName(location.name, attempt, .note).text)
         try stop.check()
         _ = try folder.link(name.text, as: location.name)
-        guard let findings = try finish(location, attempt.job) else { throw missing(file) }
+        guard let findings = try finish(location, volume.label, attempt.job) else { throw missing(volume.file) }
         return findings
     }
 
@@ -75,7 +75,7 @@ extension FolderEngine {
     /// Finishes the steps after the one that gave the volume its name.
     ///
     /// - Returns: nil if the volume does not have its name yet.
-    private func finish(_ location: Location, _ job: TaskID) throws(StorageStop) -> StorageFindings? {
+    private func finish(_ location: Location, _ label: VolumeLabel, _ job: TaskID) throws(StorageStop) -> StorageFindings? {
         let folder = location.folder
         guard let status = try folder.status(of: location.name) else { return nil }
         let drafts = try drafts(of: location).filter { $0.attempt.job == job }
@@ -83,7 +83,7 @@ extension FolderEngine {
             guard try folder.status(of: draft.text)?.inode == status.inode else { continue }
             try folder.move(DraftName(location.name, draft.attempt, .note).text, to: VolumeNote.name(for: location.name))
         }
-        guard status.isFile, let note = try note(of: location), note.job == job.number else {
+        guard status.isFile, let note = try location.note(), note.names(label, of: pool), note.job == job.number else {
             throw .other(
                 """
                 The file \(location.path) already exists. Choose another name, or check the repository with \
@@ -99,9 +99,9 @@ extension FolderEngine {
 // MARK: Uploads
 
 extension FolderEngine {
-    func resumeUpload(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> UploadStart {
-        let location = try make(file)
-        if let findings = try finish(location, attempt.job) { return .finished(findings) }
+    func resumeUpload(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> UploadStart {
+        let location = try make(volume.file)
+        if let findings = try finish(location, volume.label, attempt.job) { return .finished(findings) }
         let (folder, own) = (location.folder, DraftName(location.name, attempt))
         let drafts = try ownDrafts(location, attempt)
         var best: (draft: DraftName, received: Int64)?

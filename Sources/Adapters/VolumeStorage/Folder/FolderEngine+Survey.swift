@@ -24,8 +24,11 @@ extension FolderEngine {
             }
             guard let status = try folder.status(of: name) else { continue }
             if status.isFile, VolumeFile.isAllowed(name) {
-                survey.files.append(
-                    StoredFile(file: prefix + name, bytes: status.bytes, allocatedBytes: status.allocatedBytes, changed: status.modified))
+                var file = StoredFile(
+                    file: prefix + name, bytes: status.bytes, allocatedBytes: status.allocatedBytes, changed: status.modified)
+                file.label = try Location(folder: folder, name: name).note()?.label
+                if file.label == nil { file.format = Self.format(of: name, in: folder) }
+                survey.files.append(file)
             } else if status.isFolder, VolumeFile.isAllowed(name), depth < Self.deepest {
                 let inner: OpenFolder?
                 do throws(StorageStop) { inner = try folder.folder(name) } catch {
@@ -40,6 +43,11 @@ extension FolderEngine {
         }
     }
 
+    private static func format(of name: String, in folder: OpenFolder) -> PackageMember.Format? {
+        do throws(StorageStop) { return PackageMember.Format(beginningWith: try folder.open(name, O_RDONLY)?.read(limit: 16) ?? []) } catch
+        { return nil }
+    }
+
     /// The reason why the survey neither lists a file nor opens a folder.
     private static func fault(of name: String, _ status: FileStatus) -> UnusableFile.Fault {
         if status.isLink { return .link }
@@ -52,6 +60,8 @@ extension FolderEngine {
     }
 
     func text(of file: String, limit: Int) throws(StorageStop) -> [UInt8]? {
+        // Oracle VM keeps the identity of a repository in this file.
+        if file == ".ovsrepo" { return try openRoot().read(file, limit: limit) }
         guard let location = try find(file) else { return nil }
         return try location.folder.read(location.name, limit: limit)
     }
@@ -79,5 +89,34 @@ extension RepositorySurvey {
 
     fileprivate mutating func addUnusable(_ path: String, _ fault: UnusableFile.Fault) {
         if unusable.count < Self.mostUnusable { unusable.append(UnusableFile(path: path, fault: fault)) }
+    }
+}
+
+// MARK: Descriptions
+
+extension FolderEngine {
+    private static let descriptionsName = ".ovm"
+    private static let longestDescription = 1 << 20
+    private static let descriptionBytes = 256 << 20
+
+    func descriptions() throws(StorageStop) -> [String: String] {
+        guard let folder = try openRoot().folder(Self.descriptionsName) else { return [:] }
+        var (texts, left): ([String: String], Int) = ([:], Self.descriptionBytes)
+        for name in try folder.names().prefix(2 * Self.mostFiles) where name.first != "." && left > 0 {
+            guard let status = try folder.status(of: name), status.isFile,
+                let bytes = try folder.read(name, limit: min(Int(status.bytes), Self.longestDescription))
+            else { continue }
+            left -= bytes.count
+            texts[name] = String(decoding: bytes, as: UTF8.self)
+        }
+        return texts
+    }
+
+    func store(_ descriptions: [String: String?]) throws(StorageStop) {
+        guard let folder = try openRoot().folder(Self.descriptionsName, make: true) else { return }
+        // Deletions come first, because they also work on a full file system.
+        for case (let name, nil) in descriptions { try folder.remove(name) }
+        for case (let name, let text?) in descriptions { try folder.replace(name, with: Array(text.utf8), by: ".\(name)") }
+        try folder.sync()
     }
 }

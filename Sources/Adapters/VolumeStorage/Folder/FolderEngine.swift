@@ -14,19 +14,22 @@ struct FolderEngine: FileEngine {
     let pool: PoolID
     let settings: VolumeStorageSettings
     let trials: CloningTrials
+    let binSizes: BinSizes
 
     // MARK: The repository
 
     /// Opens the folder if it is this repository. Without its storage, a mount point is an empty folder, and must not be written to.
     func openRoot() throws(StorageStop) -> OpenFolder {
-        guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else {
+        guard let root = try OpenFolder.open(place.location), let marker = try Self.marker(of: root), marker.identity == place.identity
+        else {
             throw .other("\(SystemText.thisServer) cannot find the repository at \(place.location). Mount the storage at that path.")
         }
+        guard marker.file.belongs(to: pool) else { throw .owned(place.location, by: marker.file.pool ?? "") }
         return root
     }
 
     /// Returns nil if the folder is not marked.
-    static func identity(of root: OpenFolder) throws(StorageStop) -> UniqueIdentifier? {
+    static func marker(of root: OpenFolder) throws(StorageStop) -> (identity: UniqueIdentifier, file: RepositoryMarker)? {
         guard let bytes = try root.read(RepositoryMarker.name, limit: RepositoryMarker.limit) else { return nil }
         guard let marker = SmallDocument.decode(RepositoryMarker.self, bytes), let identity = UniqueIdentifier(marker.identity) else {
             throw .other(
@@ -37,11 +40,27 @@ struct FolderEngine: FileEngine {
                 form {"identity": "UUID"}.
                 """)
         }
-        return identity
+        return (identity, marker)
+    }
+
+    /// The nearest repository at or above a path that has no links, with its folder.
+    static func repository(around path: Substring) -> (folder: Substring, identity: UniqueIdentifier, file: RepositoryMarker)? {
+        var folder = path
+        while !folder.isEmpty {
+            do throws(StorageStop) {
+                if let root = try OpenFolder.open(String(folder)), let found = try marker(of: root) {
+                    return (folder, found.identity, found.file)
+                }
+            } catch { return nil }
+            folder = folder[..<(folder.lastIndex(of: "/") ?? folder.startIndex)]
+        }
+        return nil
     }
 
     func look() throws(StorageStop) -> RepositorySighting? {
-        guard let root = try OpenFolder.open(place.location), try Self.identity(of: root) == place.identity else { return nil }
+        guard let root = try OpenFolder.open(place.location), let marker = try Self.marker(of: root), marker.identity == place.identity,
+            marker.file.belongs(to: pool)
+        else { return nil }
         LoopDevices.grow(below: place.location)
         let space = try Space(of: root)
         let capacity = Mebibytes(Int(clamping: space.capacity >> 20))
@@ -51,7 +70,7 @@ struct FolderEngine: FileEngine {
         do throws(StorageStop) { canClone = try trials.canClone(place.identity, in: root) } catch { canClone = false }
         return RepositorySighting(
             identity: place.identity, capacity: capacity, free: Mebibytes(Int(clamping: space.free >> 20) / step * step),
-            canClone: canClone)
+            canClone: canClone, binned: binSizes.size(of: self, in: root))
     }
 
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
@@ -60,15 +79,39 @@ struct FolderEngine: FileEngine {
             throw .other(
                 "\(SystemText.thisServer) has no folder \(place.location). Create the folder or mount the storage, then try again.")
         }
-        if let identity = try Self.identity(of: root) { return identity }
-        let draft = "\(RepositoryMarker.name)-\(attempt.job)"
-        try root.write(SmallDocument.encode(RepositoryMarker(identity: place.identity.description)), to: draft)
+        if let marker = try Self.marker(of: root) {
+            guard marker.file.belongs(to: pool) else { throw .owned(place.location, by: marker.file.pool ?? "") }
+            return marker.file.pool == nil ? try takeOver(isKnown: false, as: attempt) : marker.identity
+        }
+        try HostFolders.requireMounted(place.location, table: settings.mountTable)
+        if let outer = Self.repository(around: (HostFolders.realPath(place.location) ?? "")[...]), !outer.file.belongs(to: pool) {
+            throw .owned(String(outer.folder), by: outer.file.pool ?? "")
+        }
+        let draft = Self.markerDraft()
+        try root.write(SmallDocument.encode(RepositoryMarker(identity: place.identity.description, pool: pool.description)), to: draft)
         for name in Self.kinds + [Self.binName] { _ = try root.folder(name, make: true) }
-        // Another server may mark the same storage now. The first one wins, and the other one takes its identity.
+        // Another server may mark the same storage now. The first one wins.
         _ = try root.link(draft, as: RepositoryMarker.name)
         try root.remove(draft)
         try root.sync()
-        return try Self.identity(of: root) ?? place.identity
+        guard let marker = try Self.marker(of: root) else { return place.identity }
+        guard marker.file.belongs(to: pool) else { throw .owned(place.location, by: marker.file.pool ?? "") }
+        return marker.identity
+    }
+
+    /// Two pools can have tasks with the same number.
+    private static func markerDraft() -> String { "\(RepositoryMarker.name)-\(UInt64.random(in: .min ... .max))" }
+
+    func takeOver(isKnown: Bool, as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
+        try HostFolders.requireStorage(place.location)
+        guard let root = try OpenFolder.open(place.location), var marker = try Self.marker(of: root),
+            !isKnown || marker.identity == place.identity
+        else { throw .nothingToTakeOver(place.location) }
+        if let former = marker.file.pool, let bin = try root.folder(Self.binName) { try FolderBin(bin, of: former).give(to: pool) }
+        marker.file.pool = pool.description
+        try root.replace(RepositoryMarker.name, with: SmallDocument.encode(marker.file), by: Self.markerDraft())
+        try root.sync()
+        return marker.identity
     }
 
     func requireSpace(for bytes: Int64) throws(StorageStop) {
@@ -91,6 +134,8 @@ struct FolderEngine: FileEngine {
         let folder: OpenFolder
         let name: String
         var path: String { "\(folder.path)/\(name)" }
+
+        func note() throws(StorageStop) -> VolumeNote? { try folder.note(VolumeNote.name(for: name)) }
     }
 
     /// Returns nil if the folder of the volume does not exist.
@@ -131,43 +176,28 @@ struct FolderEngine: FileEngine {
         return file
     }
 
-    func adopt(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
-        guard let location = try find(file), let volume = try location.folder.open(location.name, O_RDONLY) else { throw missing(file) }
-        let status = try volume.status()
-        let note = VolumeNote(pool: pool.description, job: attempt.job.number)
+    func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
+        guard let location = try find(volume.file), let file = try location.folder.open(location.name, O_RDONLY) else {
+            throw missing(volume.file)
+        }
+        let note = VolumeNote(volume.label, of: pool, job: attempt.job)
         try location.folder.replace(
             VolumeNote.name(for: location.name), with: SmallDocument.encode(note), by: DraftName(location.name, attempt, .note).text)
         try location.folder.sync()
-        return StorageFindings(size: Mebibytes(roundingUp: status.bytes))
+        return StorageFindings(size: Mebibytes(roundingUp: try file.status().bytes))
     }
 
-    func grow(_ file: String, to size: Mebibytes, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
-        guard let location = try find(file), let volume = try location.folder.open(location.name, O_RDWR),
-            try !isNewer(location, than: attempt.job)
-        else { throw missing(file) }
-        if try volume.status().bytes < size.bytes {
-            try volume.setLength(size.bytes)
-            try volume.sync()
+    func grow(_ volume: VolumePlace, to size: Mebibytes, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
+        guard let location = try find(volume.file), let file = try location.folder.open(location.name, O_RDWR) else {
+            throw missing(volume.file)
+        }
+        guard try location.note()?.names(volume.label, of: pool) == true else { throw .foreign(location.path) }
+        if try file.status().bytes < size.bytes {
+            try file.setLength(size.bytes)
+            try file.sync()
             LoopDevices.grow(below: place.location)
         }
-        return StorageFindings(size: Mebibytes(roundingUp: try volume.status().bytes))
-    }
-
-    func note(of location: Location) throws(StorageStop) -> VolumeNote? {
-        guard let bytes = try location.folder.read(VolumeNote.name(for: location.name), limit: VolumeNote.limit) else { return nil }
-        return SmallDocument.decode(VolumeNote.self, bytes)
-    }
-
-    /// Whether a later task made the volume with this name. Then the task `job` was about a former volume, and is done.
-    ///
-    /// A server may lose its connection during a call. It carries out the call when the file server is back, maybe hours later.
-    func isNewer(_ location: Location, than job: TaskID) throws(StorageStop) -> Bool {
-        if let note = try note(of: location), note.job > job.number { return true }
-        guard let inode = try location.folder.status(of: location.name)?.inode else { return false }
-        for draft in try drafts(of: location) where draft.attempt.job > job {
-            if try location.folder.status(of: draft.text)?.inode == inode { return true }
-        }
-        return false
+        return StorageFindings(size: Mebibytes(roundingUp: try file.status().bytes))
     }
 }
 
@@ -188,5 +218,13 @@ struct Space {
     private static func bytes(_ blocks: UInt64, _ unit: UInt64) -> Int64 {
         let (bytes, isTooLarge) = blocks.multipliedReportingOverflow(by: unit)
         return isTooLarge ? .max : Int64(clamping: bytes)
+    }
+}
+
+extension OpenFolder {
+    /// Returns nil if there is no such note, or if it is damaged or no regular file.
+    func note(_ name: String) throws(StorageStop) -> VolumeNote? {
+        guard try status(of: name)?.isFile == true, let bytes = try read(name, limit: VolumeNote.limit) else { return nil }
+        return SmallDocument.decode(VolumeNote.self, bytes)
     }
 }

@@ -7,7 +7,7 @@ package enum FolderMark {
     package static func isPresent(at place: RepositoryPlace) throws(VolumeError) -> Bool {
         do throws(StorageStop) {
             guard let root = try OpenFolder.open(place.location) else { return false }
-            return try FolderEngine.identity(of: root) == place.identity
+            return try FolderEngine.marker(of: root)?.identity == place.identity
         } catch {
             guard case .failed(let failure) = error else { return false }
             throw failure

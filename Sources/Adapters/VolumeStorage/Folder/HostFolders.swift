@@ -1,3 +1,4 @@
+import ServerEnvironment
 import Glibc
 import PoolModel
 
@@ -16,10 +17,21 @@ enum HostFolders {
         guard StoragePath.isAbsolute(path), !StoragePath.climbs(path), path.utf8.count <= 1_024 else {
             throw .other("\"\(path)\" cannot be a repository. Enter an absolute path without \"..\", such as /srv/ovm.")
         }
-        guard let real = realpath(path, nil) else { return }
-        defer { free(real) }
-        let target = String(cString: real)
+        guard let target = realPath(path) else { return }
         guard system.contains(where: { StoragePath.isAt(target, orBelow: $0) || StoragePath.isBelow($0, target) }) else { return }
         throw .other("\(path) contains files of the server's operating system. Use another folder, for example /srv/ovm or a mount point.")
+    }
+
+    /// Refuses a folder whose storage is not mounted now. It is an empty folder of the server's own disk then.
+    static func requireMounted(_ path: String, table: MountTable) throws(StorageStop) {
+        guard let missing = table.missingMount(above: realPath(path) ?? path) else { return }
+        throw .other("\(SystemText.thisServer) has not mounted \(missing), although /etc/fstab lists it. Run `mount \(missing)` there.")
+    }
+
+    /// Returns the path without links. Nil if it leads nowhere.
+    static func realPath(_ path: String) -> String? {
+        guard let real = realpath(path, nil) else { return nil }
+        defer { free(real) }
+        return String(cString: real)
     }
 }

@@ -167,10 +167,10 @@ extension OpenFile {
         try result.get()
     }
 
-    fileprivate func read(limit: Int) throws(StorageStop) -> [UInt8] {
+    func read(limit: Int, at offset: Int64 = 0) throws(StorageStop) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: limit)
         let result: Result<Int, StorageStop> = bytes.withUnsafeMutableBytes { buffer in
-            do throws(StorageStop) { return .success(try read(into: buffer, at: 0)) } catch { return .failure(error) }
+            do throws(StorageStop) { return .success(try read(into: buffer, at: offset)) } catch { return .failure(error) }
         }
         return Array(bytes.prefix(try result.get()))
     }

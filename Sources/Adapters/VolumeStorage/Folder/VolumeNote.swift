@@ -1,18 +1,44 @@
 import FoundationEssentials
 import PoolModel
 
-/// The small file beside each volume, `.NAME.json`. It names the task that made the volume. So a later attempt of that task knows its own
-/// work, and an attempt of an earlier task leaves the volume alone.
+/// The proof that a pool has made or adopted a file: `.NAME.json` beside it, or the tags of a logical volume. A name is no proof.
 struct VolumeNote: Codable, Hashable, Sendable {
     static let limit = 4_096
 
-    /// The pool that the volume belongs to.
-    let pool: String
+    var pool: String
+    /// `VolumeLabel.identity`.
+    let volume: String
+    /// The task that made the file. So a later attempt of that task knows its own work.
     let job: UInt64
+    var name: String
+    let kind: String
     /// The SHA-256 of an uploaded or downloaded file.
     var sha256: String?
 
     static func name(for volume: String) -> String { ".\(volume).json" }
+
+    /// Nil if the note is damaged.
+    var label: VolumeLabel? {
+        guard let identity = UniqueIdentifier(volume), let name = VolumeName(name), let kind = VolumeKind(rawValue: kind) else {
+            return nil
+        }
+        return VolumeLabel(identity: identity, name: name, kind: kind)
+    }
+
+    func names(_ label: VolumeLabel, of pool: PoolID) -> Bool { self.pool == pool.description && volume == label.identity.description }
+}
+
+extension VolumeNote {
+    init(_ label: VolumeLabel, of pool: PoolID, job: TaskID, digest: SHA256Digest? = nil) {
+        self.init(
+            pool: pool.description, volume: label.identity.description, job: job.number, name: label.name.text, kind: label.kind.rawValue,
+            sha256: digest?.hexadecimal)
+    }
+}
+
+extension VolumePlace {
+    /// The volume's name in the bin. No other volume has it, also after the pool's log was taken back in time.
+    var binEntry: String { "\(label.identity.high)-\(label.identity.low)-\(label.name.text.prefix(60))" }
 }
 
 /// The file that carries the identity of a folder repository.
@@ -21,6 +47,11 @@ struct RepositoryMarker: Codable, Hashable, Sendable {
     static let limit = 4_096
 
     let identity: String
+    /// The pool that owns the repository. No other pool sees it. Nil in a file that an operator has written: it then belongs to every pool
+    /// that has added it.
+    var pool: String?
+
+    func belongs(to pool: PoolID) -> Bool { (self.pool ?? pool.description) == pool.description }
 }
 
 /// Small JSON files that operators can read.

@@ -12,6 +12,13 @@ struct LogicalVolumes: Sendable {
         let tags: Set<String>
         /// Seconds since 1970.
         let made: Int64
+
+        /// The smallest value of the tag `ovm-KEY=VALUE`. Two servers may have set it at the same moment.
+        subscript(key: String) -> String? {
+            tags.filter { $0.hasPrefix("ovm-\(key)=") }.min().map { String($0.dropFirst(key.count + 5)) }
+        }
+
+        var allocatedBytes: Int64 { Int64(Double(bytes) * min(max(used, 0), 100) / 100) }
     }
 
     /// LVM waits for other LVM programs. Only a broken disk makes it wait longer.
@@ -27,6 +34,18 @@ struct LogicalVolumes: Sendable {
     /// - Parameter action: the action for the error message, as in "LVM refused to …".
     func run(_ arguments: [String], to action: String, _ stop: StopSign = StopSign()) throws(StorageStop) {
         _ = try output(arguments, to: action, stop)
+    }
+
+    /// The arguments that give a volume these tags, each as `ovm-KEY=VALUE`.
+    static func tagging(_ values: KeyValuePairs<String, String>, replacing former: Set<String> = []) -> [String] {
+        let tags = values.map { "ovm-\($0.key)=\($0.value)" }
+        let outdated = former.subtracting(tags).filter { tag in values.contains { tag.hasPrefix("ovm-\($0.key)=") } }
+        return outdated.sorted().flatMap { ["--deltag", $0] } + tags.flatMap { ["--addtag", $0] }
+    }
+
+    func tag(_ volume: Volume, _ values: KeyValuePairs<String, String>) throws(StorageStop) {
+        let path = "\(group)/\(volume.name)"
+        try run(["lvchange"] + Self.tagging(values, replacing: volume.tags) + [path], to: "tag \(path)")
     }
 
     private func output(_ arguments: [String], to action: String, _ stop: StopSign = StopSign()) throws(StorageStop) -> [UInt8] {
@@ -66,15 +85,14 @@ struct LogicalVolumes: Sendable {
     }
 
     /// Returns the thin pool itself, and nil if this server does not see it.
-    func thinPool() throws(StorageStop) -> (volume: Volume, clearsNewBlocks: Bool)? {
-        guard let row = try rows().first(where: { $0.lv_name == pool && $0.pool_lv.isEmpty }) else { return nil }
-        return (Self.volume(row), row.zero == "zero" || row.zero == "1")
+    func thinPool() throws(StorageStop) -> (volume: Volume, clearsNewBlocks: Bool, content: [Volume])? {
+        let rows = try rows()
+        guard let row = rows.first(where: { $0.lv_name == pool && $0.pool_lv.isEmpty }) else { return nil }
+        return (Self.volume(row), row.zero == "zero" || row.zero == "1", rows.filter { $0.pool_lv == pool }.map(Self.volume))
     }
 
     /// Returns the volumes of the thin pool.
     func volumes() throws(StorageStop) -> [Volume] { try rows().filter { $0.pool_lv == pool }.map(Self.volume) }
-
-    func volume(_ name: String) throws(StorageStop) -> Volume? { try volumes().first { $0.name == name } }
 
     /// Returns nothing if the group does not exist.
     private func rows() throws(StorageStop) -> [Report.Row] {

@@ -4,20 +4,19 @@ import PoolModel
 
 /// A repository in a thin pool of LVM. Each volume is a logical volume, and clones are thin snapshots.
 ///
-/// The tags of a volume say which task made it. The thin pool has a tag with its identity.
+/// The tags of a volume are its note. The thin pool has tags with its identity and its owner.
 struct ThinPoolEngine: StorageEngine {
-    private static let identityTag = "ovm-repository="
-    private static let jobTag = "ovm-task="
-    private static let deletedTag = "ovm-deleted="
     private static let binPrefix = ".bin-"
     /// A thin pool that is nearly full is as bad for its machines as a full one: LVM then stops all writes.
     private static let fullest = 95.0
 
     let place: RepositoryPlace
+    let owner: PoolID
     let settings: VolumeStorageSettings
     let lvm: LogicalVolumes
 
-    init(place: RepositoryPlace, settings: VolumeStorageSettings) {
+    init(place: RepositoryPlace, pool: PoolID, settings: VolumeStorageSettings) {
+        owner = pool
         self.place = place
         self.settings = settings
         let words = place.location.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
@@ -32,7 +31,7 @@ struct ThinPoolEngine: StorageEngine {
             && name.unicodeScalars.allSatisfy { $0.isASCII && ($0.properties.isAlphabetic || "0123456789+_.-".unicodeScalars.contains($0)) }
     }
 
-    private func thinPool() throws(StorageStop) -> LogicalVolumes.Volume? {
+    private func thinPool() throws(StorageStop) -> (pool: LogicalVolumes.Volume, content: [LogicalVolumes.Volume])? {
         guard Self.isName(lvm.group), Self.isName(lvm.pool) else {
             throw .other("\"\(place.location)\" is not the name of a thin pool. Enter the volume group and the thin pool, as in vg0/thin.")
         }
@@ -44,46 +43,64 @@ struct ThinPoolEngine: StorageEngine {
                 `lvchange --zero y \(place.location)`, then try again.
                 """)
         }
-        return pool.volume
+        return (pool.volume, pool.content)
     }
 
-    private func identity(of pool: LogicalVolumes.Volume) -> UniqueIdentifier? {
-        // Two servers may have marked the pool at the same moment. All take the first identity.
-        pool.tags.filter { $0.hasPrefix(Self.identityTag) }.compactMap { UniqueIdentifier($0.dropFirst(Self.identityTag.count)) }.min()
+    private func identity(of pool: LogicalVolumes.Volume) -> UniqueIdentifier? { pool["repository"].flatMap { UniqueIdentifier($0) } }
+
+    private func requireOwner(of pool: LogicalVolumes.Volume) throws(StorageStop) {
+        if let other = pool["pool"], other != owner.description { throw .owned(place.location, by: other) }
     }
 
-    private func requirePool() throws(StorageStop) -> LogicalVolumes.Volume {
-        guard let pool = try thinPool(), identity(of: pool) == place.identity else {
+    private func requirePool() throws(StorageStop) -> (pool: LogicalVolumes.Volume, content: [LogicalVolumes.Volume]) {
+        guard let found = try thinPool(), identity(of: found.pool) == place.identity else {
             throw .other(
                 """
                 \(SystemText.thisServer) cannot find the repository (thin pool \(place.location)). \
                 Run `lvs` on that server to check the thin pool.
                 """)
         }
-        return pool
+        try requireOwner(of: found.pool)
+        return found
     }
 
     func look() throws(StorageStop) -> RepositorySighting? {
-        guard let pool = try thinPool(), identity(of: pool) == place.identity else { return nil }
+        guard let (pool, content) = try thinPool(), identity(of: pool) == place.identity,
+            pool["pool"] ?? owner.description == owner.description
+        else { return nil }
         let capacity = Mebibytes(Int(pool.bytes >> 20))
         let step = max(1, capacity.count / 128)
         let free = Int(Double(capacity.count) * (100 - pool.used) / 100)
-        return RepositorySighting(identity: place.identity, capacity: capacity, free: Mebibytes(max(0, free) / step * step), canClone: true)
+        return RepositorySighting(
+            identity: place.identity, capacity: capacity, free: Mebibytes(max(0, free) / step * step), canClone: true,
+            binned: bin(in: content).size)
     }
 
     func prepare(as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
-        guard let pool = try thinPool() else {
+        guard let pool = try thinPool()?.pool else {
             throw .other(
                 "\(SystemText.thisServer) has no thin pool \(place.location). "
                     + "Create it with `lvcreate --type thin-pool`, then try again.")
         }
-        if let identity = identity(of: pool) { return identity }
-        try lvm.run(["lvchange", "--addtag", "\(Self.identityTag)\(place.identity)", place.location], to: "tag \(place.location)")
-        return try thinPool().flatMap(identity) ?? place.identity
+        try requireOwner(of: pool)
+        if let identity = identity(of: pool), pool["pool"] != nil { return identity }
+        try lvm.tag(pool, ["repository": (identity(of: pool) ?? place.identity).description, "pool": owner.description])
+        guard let marked = try thinPool()?.pool else { return place.identity }
+        try requireOwner(of: marked)
+        return identity(of: marked) ?? place.identity
+    }
+
+    func takeOver(isKnown: Bool, as attempt: StorageAttempt) throws(StorageStop) -> UniqueIdentifier {
+        guard let (pool, content) = try thinPool(), let identity = identity(of: pool), !isKnown || identity == place.identity else {
+            throw .nothingToTakeOver(place.location)
+        }
+        let deleted = content.filter { $0.name.hasPrefix(Self.binPrefix) && $0.note != nil && $0["pool"] == pool["pool"] }
+        for volume in deleted + [pool] { try lvm.tag(volume, ["pool": owner.description]) }
+        return identity
     }
 
     func requireSpace(for bytes: Int64) throws(StorageStop) {
-        let pool = try requirePool()
+        let pool = try requirePool().pool
         guard pool.used + Double(bytes) / Double(max(1, pool.bytes)) * 100 > Self.fullest else { return }
         let need = bytes > 0 ? "and has no room for another \(Mebibytes(roundingUp: bytes))" : "so the task was stopped"
         throw .failed(
@@ -115,25 +132,25 @@ struct ThinPoolEngine: StorageEngine {
         guard Self.isName(file), !Self.isReserved(file) else {
             throw .other("LVM does not allow the disk name \"\(file)\". Choose another name.")
         }
-        _ = try requirePool()
-        return try lvm.volumes()
+        return try requirePool().content
     }
 
-    func begin(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings? {
-        let volumes = try volumes(for: file)
-        if let findings = try finished(file, attempt.job, volumes) { return findings }
+    func begin(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings? {
+        let (file, volumes) = (volume.file, try volumes(for: volume.file))
+        if let findings = try finished(volume, attempt.job, volumes) { return findings }
         let drafts = volumes.compactMap { DraftName($0.name) }.filter { $0.volume == file && $0.attempt.job == attempt.job }
         guard drafts.allSatisfy({ $0.attempt.number <= attempt.number }) else { throw .cancelled }
         for draft in drafts { try remove(draft.text) }
         return nil
     }
 
-    private func finished(_ file: String, _ job: TaskID, _ volumes: [LogicalVolumes.Volume]) throws(StorageStop) -> StorageFindings? {
-        guard let volume = volumes.first(where: { $0.name == file }) else { return nil }
-        guard volume.tags.contains("\(Self.jobTag)\(job)") else {
+    private func finished(_ wanted: VolumePlace, _ job: TaskID, _ volumes: [LogicalVolumes.Volume]) throws(StorageStop) -> StorageFindings?
+    {
+        guard let volume = volumes.first(where: { $0.name == wanted.file }) else { return nil }
+        guard let note = volume.note, note.names(wanted.label, of: owner), note.job == job.number else {
             throw .other(
                 """
-                The logical volume \(lvm.group)/\(file) already exists. Choose another name for the new disk, or check the repository \
+                The logical volume \(wanted.path) already exists. Choose another name for the new disk, or check the repository \
                 with `ovm storage check`.
                 """)
         }
@@ -146,21 +163,21 @@ struct ThinPoolEngine: StorageEngine {
 
     func makeDraft(_ file: String, as attempt: StorageAttempt, bytes: Int64, sharing original: String?) throws(StorageStop) -> VolumeDraft {
         let name = draftName(file, attempt)
-        let tag = "\(Self.jobTag)\(attempt.job)"
+
         if let original {
             // A snapshot of a running machine's disk is consistent: LVM stops the writes for a moment. Without `--setactivationskip n` the
             // volume would be missing after a boot. With `--snapshot` instead of the type, LVM would ask for the kernel module dm-snapshot.
             // Thin pools do not need that module, and the agent's service must not load any.
             try lvm.run(
                 [
-                    "lvcreate", "--type", "thin", "--setactivationskip", "n", "--addtag", tag, "--name", name,
+                    "lvcreate", "--type", "thin", "--setactivationskip", "n", "--name", name,
                     "\(lvm.group)/\(original)",
                 ], to: "clone \(lvm.group)/\(original)")
-            try extend(name, to: bytes)
+
         } else {
             try lvm.run(
                 [
-                    "lvcreate", "--yes", "--type", "thin", "--virtualsize", "\(max(1, bytes))b", "--addtag", tag, "--name", name,
+                    "lvcreate", "--yes", "--type", "thin", "--virtualsize", "\(max(1, bytes))b", "--name", name,
                     "--thinpool",
                     lvm.pool, lvm.group,
                 ], to: "create the disk \"\(file)\"")
@@ -169,9 +186,15 @@ struct ThinPoolEngine: StorageEngine {
     }
 
     /// LVM refuses an extension to the present size.
-    private func extend(_ name: String, to bytes: Int64) throws(StorageStop) {
-        guard let volume = try lvm.volume(name), volume.bytes < bytes else { return }
-        try lvm.run(["lvextend", "--size", "\(bytes)b", "\(lvm.group)/\(name)"], to: "extend \(lvm.group)/\(name)")
+    private func extend(_ volume: LogicalVolumes.Volume, to bytes: Int64) throws(StorageStop) {
+        let path = "\(lvm.group)/\(volume.name)"
+        if volume.bytes < bytes { try lvm.run(["lvextend", "--size", "\(bytes)b", path], to: "extend \(path)") }
+    }
+
+    /// Writes the note.
+    private func mark(_ volume: LogicalVolumes.Volume, _ label: VolumeLabel, _ job: TaskID) throws(StorageStop) {
+        let note = VolumeNote(label, of: owner, job: job)
+        try lvm.tag(volume, ["pool": note.pool, "volume": note.volume, "task": "\(note.job)", "name": note.name, "kind": note.kind])
     }
 
     func draftPath(_ file: String, as attempt: StorageAttempt, bytes: Int64) throws(StorageStop) -> String {
@@ -179,16 +202,18 @@ struct ThinPoolEngine: StorageEngine {
     }
 
     func publish(
-        _ file: String, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
+        _ volume: VolumePlace, as attempt: StorageAttempt, size: Mebibytes, digest: SHA256Digest?, _ stop: StopSign
     ) throws(StorageStop) -> StorageFindings {
-        let name = draftName(file, attempt)
-        if let findings = try finished(file, attempt.job, volumes(for: file)) { return findings }
-        try extend(name, to: size.bytes)
+        let (file, name, volumes) = (volume.file, draftName(volume.file, attempt), try volumes(for: volume.file))
+        if let findings = try finished(volume, attempt.job, volumes) { return findings }
+        guard let draft = volumes.first(where: { $0.name == name }) else { throw .cancelled }
+        try extend(draft, to: size.bytes)
+        try mark(draft, volume.label, attempt.job)
         try openDevice(name, O_RDWR).sync()
         try stop.check()
         // LVM never renames to a name that exists.
         try lvm.run(["lvrename", lvm.group, name, file], to: "rename the new disk to \"\(file)\"")
-        guard let findings = try finished(file, attempt.job, lvm.volumes()) else { throw .cancelled }
+        guard let findings = try finished(volume, attempt.job, lvm.volumes()) else { throw .cancelled }
         return findings
     }
 
@@ -226,26 +251,25 @@ struct ThinPoolEngine: StorageEngine {
         return try openDevice(file, O_RDONLY)
     }
 
-    func adopt(_ file: String, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
-        let volume = try require(file)
-        let former = volume.tags.filter { $0.hasPrefix(Self.jobTag) }.sorted().flatMap { ["--deltag", $0] }
-        try lvm.run(
-            ["lvchange"] + former + ["--addtag", "\(Self.jobTag)\(attempt.job)", "\(lvm.group)/\(file)"], to: "tag \(lvm.group)/\(file)")
-        return StorageFindings(size: Mebibytes(roundingUp: volume.bytes))
+    func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
+        let found = try require(volume.file)
+        try mark(found, volume.label, attempt.job)
+        return StorageFindings(size: Mebibytes(roundingUp: found.bytes))
     }
 
-    func grow(_ file: String, to size: Mebibytes, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
-        _ = try require(file)
-        try extend(file, to: size.bytes)
-        return StorageFindings(size: Mebibytes(roundingUp: try require(file).bytes))
+    func grow(_ volume: VolumePlace, to size: Mebibytes, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
+        let found = try require(volume.file)
+        guard found.note?.names(volume.label, of: owner) == true else { throw .foreign(volume.path) }
+        try extend(found, to: size.bytes)
+        return StorageFindings(size: Mebibytes(roundingUp: try require(volume.file).bytes))
     }
 
     func survey() throws(StorageStop) -> RepositorySurvey {
-        _ = try requirePool()
-        let files = try lvm.volumes().filter { $0.name.first != "." }.sorted { $0.name < $1.name }.map { volume in
-            StoredFile(
-                file: volume.name, bytes: volume.bytes, allocatedBytes: Int64(Double(volume.bytes) * volume.used / 100),
-                changed: PoolTime(ofFile: volume.made))
+        let files = try requirePool().content.filter { $0.name.first != "." }.sorted { $0.name < $1.name }.map { volume in
+            var file = StoredFile(
+                file: volume.name, bytes: volume.bytes, allocatedBytes: volume.allocatedBytes, changed: PoolTime(ofFile: volume.made))
+            file.label = volume.note?.label
+            return file
         }
         return RepositorySurvey(files: files)
     }
@@ -254,38 +278,80 @@ struct ThinPoolEngine: StorageEngine {
     func text(of file: String, limit: Int) throws(StorageStop) -> [UInt8]? { nil }
 
     func missing(among files: [String]) throws(StorageStop) -> Set<String> {
-        _ = try requirePool()
-        return Set(files).subtracting(try lvm.volumes().map(\.name))
+        Set(files).subtracting(try requirePool().content.map(\.name))
+    }
+
+    // MARK: Descriptions
+
+    func descriptions() throws(StorageStop) -> [String: String] {
+        guard try requirePool().content.contains(where: { $0.name == DescriptionVolume.name }) else { return [:] }
+        return try DescriptionVolume(try openDevice(DescriptionVolume.name, O_RDONLY)).read()
+    }
+
+    func store(_ descriptions: [String: String?]) throws(StorageStop) {
+        let name = DescriptionVolume.name
+        if try !requirePool().content.contains(where: { $0.name == name }) {
+            try lvm.run(
+                [
+                    "lvcreate", "--yes", "--type", "thin", "--virtualsize", "\(DescriptionVolume.bytes)b", "--name", name, "--thinpool",
+                    lvm.pool, lvm.group,
+                ],
+                to: "create \(lvm.group)/\(name)")
+        }
+        try DescriptionVolume(try openDevice(name, O_RDWR)).change(descriptions)
     }
 
     // MARK: The bin
 
-    /// Renames the volume to `.bin-TASK-NAME`, and notes the time in a tag.
-    func delete(_ file: String, as attempt: StorageAttempt) throws(StorageStop) {
-        let volumes = try volumes(for: file)
-        for volume in volumes {
-            guard let draft = DraftName(volume.name), draft.volume == file, draft.attempt.isBefore(attempt) else { continue }
-            try remove(volume.name)
+    /// Renames the volume to `.bin-ENTRY`, and notes the time in a tag.
+    func delete(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> Bool {
+        let volumes = try requirePool().content
+        for draft in volumes.compactMap({ DraftName($0.name) }) where draft.volume == volume.file && draft.attempt.isBefore(attempt) {
+            try remove(draft.text)
         }
-        guard let volume = volumes.first(where: { $0.name == file }), !isNewer(volume, than: attempt.job) else { return }
-        let path = "\(lvm.group)/\(file)"
-        try lvm.run(["lvchange", "--addtag", "\(Self.deletedTag)\(Self.now())", path], to: "tag \(path)")
-        try lvm.run(["lvrename", lvm.group, file, "\(Self.binPrefix)\(attempt.job)-\(file)"], to: "delete \(path)")
+        guard let found = volumes.first(where: { $0.name == volume.file }) else { return true }
+        guard found.note?.names(volume.label, of: owner) == true else { return false }
+        // A repeated snapshot deletes its clones a second time.
+        if bin(in: volumes).contains(where: { $0.entry == volume.binEntry }) { try remove(Self.binPrefix + volume.binEntry) }
+        try lvm.tag(found, ["deleted": "\(time(nil))", "name": volume.label.name.text])
+        try lvm.run(["lvrename", lvm.group, found.name, Self.binPrefix + volume.binEntry], to: "delete \(lvm.group)/\(found.name)")
+        return true
     }
 
-    /// Whether a later task made the volume with this name. Then the task `job` is done.
-    private func isNewer(_ volume: LogicalVolumes.Volume, than job: TaskID) -> Bool {
-        volume.tags.contains { $0.hasPrefix(Self.jobTag) && UInt64($0.dropFirst(Self.jobTag.count)) ?? 0 > job.number }
-    }
+    func bin() throws(StorageStop) -> [BinEntry] { bin(in: try requirePool().content) }
 
-    func emptyBin() throws(StorageStop) {
-        let binTime = try requirePool().used > 80 ? 0 : settings.binTime.components.seconds
-        for volume in try lvm.volumes() where volume.name.hasPrefix(Self.binPrefix) {
-            let deleted = volume.tags.filter { $0.hasPrefix(Self.deletedTag) }.compactMap { Int64($0.dropFirst(Self.deletedTag.count)) }
-                .min()
-            if (deleted ?? 0) + binTime <= Self.now() { try remove(volume.name) }
+    private func bin(in volumes: [LogicalVolumes.Volume]) -> [BinEntry] {
+        volumes.compactMap { volume in
+            guard volume.name.hasPrefix(Self.binPrefix), volume["pool"] == owner.description, let label = volume.note?.label,
+                let deleted = volume["deleted"].flatMap({ Int64($0) })
+            else { return nil }
+            return BinEntry(
+                entry: String(volume.name.dropFirst(Self.binPrefix.count)), label: label, bytes: volume.bytes,
+                allocatedBytes: volume.allocatedBytes, deleted: PoolTime(ofFile: deleted))
         }
     }
 
-    private static func now() -> Int64 { Int64(time(nil)) }
+    func makeDraft(_ file: String, as attempt: StorageAttempt, restoring entry: String) throws(StorageStop) {
+        guard try bin().contains(where: { $0.entry == entry }) else { throw .notInBin }
+        _ = try makeDraft(file, as: attempt, bytes: 0, sharing: Self.binPrefix + entry)
+    }
+
+    func purge(_ entry: String) throws(StorageStop) {
+        if try bin().contains(where: { $0.entry == entry }) { try remove(Self.binPrefix + entry) }
+    }
+
+    func expire() throws(StorageStop) {
+        let now = PoolTime(ofFile: Int64(time(nil)))
+        for entry in try bin() where entry.deleted + settings.binTime <= now { try remove(Self.binPrefix + entry.entry) }
+    }
+}
+
+extension LogicalVolumes.Volume {
+    /// Nil if no pool has made or adopted the volume.
+    fileprivate var note: VolumeNote? {
+        guard let pool = self["pool"], let volume = self["volume"], let job = self["task"].flatMap({ UInt64($0) }), let name = self["name"],
+            let kind = self["kind"]
+        else { return nil }
+        return VolumeNote(pool: pool, volume: volume, job: job, name: name, kind: kind)
+    }
 }

@@ -203,6 +203,8 @@ nonisolated struct WireRepositorySighting: Sendable {
 
   var canClone: Bool = false
 
+  var binnedMebibytes: Int64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2392,6 +2394,8 @@ nonisolated struct WireAddRepository: Sendable {
   /// Clears the value of `server`. Subsequent reads from it will return its default value.
   mutating func clearServer() {self._server = nil}
 
+  var takesOver: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2425,11 +2429,29 @@ nonisolated struct WireRepositoryRequest: Sendable {
     set {request = .remove(newValue)}
   }
 
+  var overcommitPercent: Int64 {
+    get {
+      if case .overcommitPercent(let v)? = request {return v}
+      return 0
+    }
+    set {request = .overcommitPercent(newValue)}
+  }
+
+  var emptyBin: Bool {
+    get {
+      if case .emptyBin(let v)? = request {return v}
+      return false
+    }
+    set {request = .emptyBin(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
     case name(String)
     case remove(Bool)
+    case overcommitPercent(Int64)
+    case emptyBin(Bool)
 
   }
 
@@ -2540,6 +2562,20 @@ nonisolated struct WireVolumeImport: Sendable {
   init() {}
 }
 
+nonisolated struct WireVolumeRestore: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var entry: String = String()
+
+  var mebibytes: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
 nonisolated struct WireVolumeOrigin: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -2604,6 +2640,14 @@ nonisolated struct WireVolumeOrigin: Sendable {
     set {origin = .adopted(newValue)}
   }
 
+  var restored: WireVolumeRestore {
+    get {
+      if case .restored(let v)? = origin {return v}
+      return WireVolumeRestore()
+    }
+    set {origin = .restored(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Origin: Equatable, Sendable {
@@ -2615,6 +2659,7 @@ nonisolated struct WireVolumeOrigin: Sendable {
     case firstBoot(WireFirstBoot)
     /// The path of a file in the repository.
     case adopted(String)
+    case restored(WireVolumeRestore)
 
   }
 
@@ -2649,6 +2694,12 @@ nonisolated struct WireCreateVolume: Sendable {
   var hasGroup: Bool {self._group != nil}
   /// Clears the value of `group`. Subsequent reads from it will return its default value.
   mutating func clearGroup() {self._group = nil}
+
+  var isRaw: Bool = false
+
+  var isFirstBoot: Bool = false
+
+  var isPrivate: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2691,12 +2742,30 @@ nonisolated struct WireVolumeRequest: Sendable {
     set {request = .delete(newValue)}
   }
 
+  var name: String {
+    get {
+      if case .name(let v)? = request {return v}
+      return String()
+    }
+    set {request = .name(newValue)}
+  }
+
+  var group: String {
+    get {
+      if case .group(let v)? = request {return v}
+      return String()
+    }
+    set {request = .group(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
     case resizeMebibytes(Int64)
     case approve(Bool)
     case delete(Bool)
+    case name(String)
+    case group(String)
 
   }
 
@@ -2814,6 +2883,8 @@ nonisolated struct WirePackageMember: Sendable {
 
   var mebibytes: Int64 = 0
 
+  var isUnrecognised: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2893,6 +2964,8 @@ nonisolated struct WireStorageFindings: Sendable {
   var hasContents: Bool {self._contents != nil}
   /// Clears the value of `contents`. Subsequent reads from it will return its default value.
   mutating func clearContents() {self._contents = nil}
+
+  var isFileKept: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3257,6 +3330,14 @@ nonisolated struct WireCommand: Sendable {
     set {kind = .storageReported(newValue)}
   }
 
+  var disksResolved: WireDisksResolved {
+    get {
+      if case .disksResolved(let v)? = kind {return v}
+      return WireDisksResolved()
+    }
+    set {kind = .disksResolved(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -3297,6 +3378,7 @@ nonisolated struct WireCommand: Sendable {
     case createTemplate(WireCreateTemplate)
     case template(WireTemplateRequest)
     case storageReported(WireStorageReported)
+    case disksResolved(WireDisksResolved)
 
   }
 
@@ -5871,6 +5953,39 @@ nonisolated struct WireKeyState: Sendable {
   fileprivate var _outcome: WireOutcome? = nil
 }
 
+nonisolated struct WireDiskClaim: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var path: String = String()
+
+  var parts: [String] = []
+
+  var files: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// A snapshot has no server here.
+nonisolated struct WireDisksResolved: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var machine: UInt64 = 0
+
+  var server: UInt64 = 0
+
+  var claims: [WireDiskClaim] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
 nonisolated struct WireRepositoryState: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -5899,6 +6014,8 @@ nonisolated struct WireRepositoryState: Sendable {
   mutating func clearJob() {self._job = nil}
 
   var changedAt: UInt64 = 0
+
+  var overcommitPercent: Int64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6031,6 +6148,35 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
   var changedAt: UInt64 {
     get {_storage._changedAt}
     set {_uniqueStorage()._changedAt = newValue}
+  }
+
+  var createdAt: Int64 {
+    get {_storage._createdAt}
+    set {_uniqueStorage()._createdAt = newValue}
+  }
+
+  var madeWith: UInt64 {
+    get {_storage._madeWith ?? 0}
+    set {_uniqueStorage()._madeWith = newValue}
+  }
+  /// Returns true if `madeWith` has been explicitly set.
+  var hasMadeWith: Bool {_storage._madeWith != nil}
+  /// Clears the value of `madeWith`. Subsequent reads from it will return its default value.
+  mutating func clearMadeWith() {_uniqueStorage()._madeWith = nil}
+
+  var wasReady: Bool {
+    get {_storage._wasReady}
+    set {_uniqueStorage()._wasReady = newValue}
+  }
+
+  var isRaw: Bool {
+    get {_storage._isRaw}
+    set {_uniqueStorage()._isRaw = newValue}
+  }
+
+  var uploadBytes: Int64 {
+    get {_storage._uploadBytes}
+    set {_uniqueStorage()._uploadBytes = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -6192,6 +6338,22 @@ nonisolated struct WireStorageStep: Sendable {
     set {step = .delete(newValue)}
   }
 
+  var takeOver: UInt64 {
+    get {
+      if case .takeOver(let v)? = step {return v}
+      return 0
+    }
+    set {step = .takeOver(newValue)}
+  }
+
+  var emptyBin: UInt64 {
+    get {
+      if case .emptyBin(let v)? = step {return v}
+      return 0
+    }
+    set {step = .emptyBin(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Step: Equatable, Sendable {
@@ -6199,6 +6361,8 @@ nonisolated struct WireStorageStep: Sendable {
     case make(WireMakeVolume)
     case resize(WireResizeVolume)
     case delete(UInt64)
+    case takeOver(UInt64)
+    case emptyBin(UInt64)
 
   }
 
@@ -6246,6 +6410,8 @@ nonisolated struct WireStorageJobState: Sendable {
   /// Clears the value of `failure`. Subsequent reads from it will return its default value.
   mutating func clearFailure() {self._failure = nil}
 
+  var isSnapshot: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -6269,6 +6435,8 @@ nonisolated struct WireStorageState: Sendable {
   var jobs: [WireStorageJobState] = []
 
   var nextVolume: UInt64 = 0
+
+  var claims: [WireDisksResolved] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6817,7 +6985,7 @@ nonisolated extension WireFacts: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireRepositorySighting: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositorySighting"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}identity\0\u{3}capacity_mebibytes\0\u{3}free_mebibytes\0\u{3}can_clone\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}identity\0\u{3}capacity_mebibytes\0\u{3}free_mebibytes\0\u{3}can_clone\0\u{3}binned_mebibytes\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6829,6 +6997,7 @@ nonisolated extension WireRepositorySighting: SwiftProtobuf.Message, SwiftProtob
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.capacityMebibytes) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.freeMebibytes) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.canClone) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.binnedMebibytes) }()
       default: break
       }
     }
@@ -6851,6 +7020,9 @@ nonisolated extension WireRepositorySighting: SwiftProtobuf.Message, SwiftProtob
     if self.canClone != false {
       try visitor.visitSingularBoolField(value: self.canClone, fieldNumber: 4)
     }
+    if self.binnedMebibytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.binnedMebibytes, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6859,6 +7031,7 @@ nonisolated extension WireRepositorySighting: SwiftProtobuf.Message, SwiftProtob
     if lhs.capacityMebibytes != rhs.capacityMebibytes {return false}
     if lhs.freeMebibytes != rhs.freeMebibytes {return false}
     if lhs.canClone != rhs.canClone {return false}
+    if lhs.binnedMebibytes != rhs.binnedMebibytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10625,7 +10798,7 @@ nonisolated extension WireRepositoryPlace: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AddRepository"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}place\0\u{1}server\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}place\0\u{1}server\0\u{3}takes_over\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10636,6 +10809,7 @@ nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._M
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._place) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._server) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.takesOver) }()
       default: break
       }
     }
@@ -10655,6 +10829,9 @@ nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._server {
       try visitor.visitSingularStringField(value: v, fieldNumber: 3)
     } }()
+    if self.takesOver != false {
+      try visitor.visitSingularBoolField(value: self.takesOver, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10662,6 +10839,7 @@ nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.name != rhs.name {return false}
     if lhs._place != rhs._place {return false}
     if lhs._server != rhs._server {return false}
+    if lhs.takesOver != rhs.takesOver {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10669,7 +10847,7 @@ nonisolated extension WireAddRepository: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repository\0\u{1}name\0\u{1}remove\0\u{3}overcommit_percent\0\u{3}empty_bin\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10694,6 +10872,22 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
           self.request = .remove(v)
         }
       }()
+      case 4: try {
+        var v: Int64?
+        try decoder.decodeSingularInt64Field(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .overcommitPercent(v)
+        }
+      }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .emptyBin(v)
+        }
+      }()
       default: break
       }
     }
@@ -10715,6 +10909,14 @@ nonisolated extension WireRepositoryRequest: SwiftProtobuf.Message, SwiftProtobu
     case .remove?: try {
       guard case .remove(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    }()
+    case .overcommitPercent?: try {
+      guard case .overcommitPercent(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 4)
+    }()
+    case .emptyBin?: try {
+      guard case .emptyBin(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     }()
     case nil: break
     }
@@ -10927,9 +11129,44 @@ nonisolated extension WireVolumeImport: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 }
 
+nonisolated extension WireVolumeRestore: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".VolumeRestore"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entry\0\u{1}mebibytes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.entry) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.entry.isEmpty {
+      try visitor.visitSingularStringField(value: self.entry, fieldNumber: 1)
+    }
+    if self.mebibytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.mebibytes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireVolumeRestore, rhs: WireVolumeRestore) -> Bool {
+    if lhs.entry != rhs.entry {return false}
+    if lhs.mebibytes != rhs.mebibytes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeOrigin"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}empty_mebibytes\0\u{1}copy\0\u{1}upload\0\u{1}download\0\u{1}imported\0\u{3}first_boot\0\u{1}adopted\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}empty_mebibytes\0\u{1}copy\0\u{1}upload\0\u{1}download\0\u{1}imported\0\u{3}first_boot\0\u{1}adopted\0\u{1}restored\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11018,6 +11255,19 @@ nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.origin = .adopted(v)
         }
       }()
+      case 8: try {
+        var v: WireVolumeRestore?
+        var hadOneofValue = false
+        if let current = self.origin {
+          hadOneofValue = true
+          if case .restored(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.origin = .restored(v)
+        }
+      }()
       default: break
       }
     }
@@ -11057,6 +11307,10 @@ nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
       guard case .adopted(let v)? = self.origin else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 7)
     }()
+    case .restored?: try {
+      guard case .restored(let v)? = self.origin else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -11071,7 +11325,7 @@ nonisolated extension WireVolumeOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreateVolume"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}origin\0\u{1}group\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}origin\0\u{1}group\0\u{3}is_raw\0\u{3}is_first_boot\0\u{3}is_private\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11084,6 +11338,9 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 3: try { try decoder.decodeSingularStringField(value: &self.repository) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self._group) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isRaw) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isFirstBoot) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isPrivate) }()
       default: break
       }
     }
@@ -11109,6 +11366,15 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
     try { if let v = self._group {
       try visitor.visitSingularStringField(value: v, fieldNumber: 5)
     } }()
+    if self.isRaw != false {
+      try visitor.visitSingularBoolField(value: self.isRaw, fieldNumber: 6)
+    }
+    if self.isFirstBoot != false {
+      try visitor.visitSingularBoolField(value: self.isFirstBoot, fieldNumber: 7)
+    }
+    if self.isPrivate != false {
+      try visitor.visitSingularBoolField(value: self.isPrivate, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11118,6 +11384,9 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.repository != rhs.repository {return false}
     if lhs._origin != rhs._origin {return false}
     if lhs._group != rhs._group {return false}
+    if lhs.isRaw != rhs.isRaw {return false}
+    if lhs.isFirstBoot != rhs.isFirstBoot {return false}
+    if lhs.isPrivate != rhs.isPrivate {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11125,7 +11394,7 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{3}resize_mebibytes\0\u{1}approve\0\u{1}delete\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{3}resize_mebibytes\0\u{1}approve\0\u{1}delete\0\u{1}name\0\u{1}group\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11158,6 +11427,22 @@ nonisolated extension WireVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._M
           self.request = .delete(v)
         }
       }()
+      case 5: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .name(v)
+        }
+      }()
+      case 6: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .group(v)
+        }
+      }()
       default: break
       }
     }
@@ -11183,6 +11468,14 @@ nonisolated extension WireVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     case .delete?: try {
       guard case .delete(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+    }()
+    case .name?: try {
+      guard case .name(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    }()
+    case .group?: try {
+      guard case .group(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
     }()
     case nil: break
     }
@@ -11373,7 +11666,7 @@ nonisolated extension WireTemplateRequest: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PackageMember"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}format\0\u{1}offset\0\u{1}length\0\u{1}mebibytes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}format\0\u{1}offset\0\u{1}length\0\u{1}mebibytes\0\u{3}is_unrecognised\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11386,6 +11679,7 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.offset) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.length) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.mebibytes) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isUnrecognised) }()
       default: break
       }
     }
@@ -11407,6 +11701,9 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.mebibytes != 0 {
       try visitor.visitSingularInt64Field(value: self.mebibytes, fieldNumber: 5)
     }
+    if self.isUnrecognised != false {
+      try visitor.visitSingularBoolField(value: self.isUnrecognised, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11416,6 +11713,7 @@ nonisolated extension WirePackageMember: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.offset != rhs.offset {return false}
     if lhs.length != rhs.length {return false}
     if lhs.mebibytes != rhs.mebibytes {return false}
+    if lhs.isUnrecognised != rhs.isUnrecognised {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11507,7 +11805,7 @@ nonisolated extension WirePackageContents: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StorageFindings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mebibytes\0\u{1}digest\0\u{1}identity\0\u{1}contents\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mebibytes\0\u{1}digest\0\u{1}identity\0\u{1}contents\0\u{3}is_file_kept\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11519,6 +11817,7 @@ nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeSingularBytesField(value: &self.digest) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._identity) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._contents) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isFileKept) }()
       default: break
       }
     }
@@ -11541,6 +11840,9 @@ nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._contents {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.isFileKept != false {
+      try visitor.visitSingularBoolField(value: self.isFileKept, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11549,6 +11851,7 @@ nonisolated extension WireStorageFindings: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.digest != rhs.digest {return false}
     if lhs._identity != rhs._identity {return false}
     if lhs._contents != rhs._contents {return false}
+    if lhs.isFileKept != rhs.isFileKept {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11650,7 +11953,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{1}strays\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}image_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{1}strays\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}image_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12119,6 +12422,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
           self.kind = .storageReported(v)
         }
       }()
+      case 67: try {
+        var v: WireDisksResolved?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .disksResolved(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .disksResolved(v)
+        }
+      }()
       default: break
       }
     }
@@ -12277,6 +12593,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
     case .storageReported?: try {
       guard case .storageReported(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 66)
+    }()
+    case .disksResolved?: try {
+      guard case .disksResolved(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 67)
     }()
     case nil: break
     }
@@ -16945,9 +17265,89 @@ nonisolated extension WireKeyState: SwiftProtobuf.Message, SwiftProtobuf._Messag
   }
 }
 
+nonisolated extension WireDiskClaim: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".DiskClaim"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}parts\0\u{1}files\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.parts) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.files) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if !self.parts.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.parts, fieldNumber: 2)
+    }
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.files, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireDiskClaim, rhs: WireDiskClaim) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.parts != rhs.parts {return false}
+    if lhs.files != rhs.files {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireDisksResolved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".DisksResolved"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}claims\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.claims) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.machine != 0 {
+      try visitor.visitSingularUInt64Field(value: self.machine, fieldNumber: 1)
+    }
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 2)
+    }
+    if !self.claims.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.claims, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireDisksResolved, rhs: WireDisksResolved) -> Bool {
+    if lhs.machine != rhs.machine {return false}
+    if lhs.server != rhs.server {return false}
+    if lhs.claims != rhs.claims {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}place\0\u{1}job\0\u{3}changed_at\0\u{3}overcommit_percent\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16960,6 +17360,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
       case 3: try { try decoder.decodeSingularMessageField(value: &self._place) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self._job) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.overcommitPercent) }()
       default: break
       }
     }
@@ -16985,6 +17386,9 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
     if self.changedAt != 0 {
       try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 5)
     }
+    if self.overcommitPercent != 0 {
+      try visitor.visitSingularInt64Field(value: self.overcommitPercent, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -16994,6 +17398,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._place != rhs._place {return false}
     if lhs._job != rhs._job {return false}
     if lhs.changedAt != rhs.changedAt {return false}
+    if lhs.overcommitPercent != rhs.overcommitPercent {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -17001,7 +17406,7 @@ nonisolated extension WireRepositoryState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}kind\0\u{1}repository\0\u{1}file\0\u{1}mebibytes\0\u{1}making\0\u{1}ready\0\u{1}resizing\0\u{1}deleting\0\u{1}failed\0\u{1}digest\0\u{1}contents\0\u{1}owners\0\u{3}is_approved\0\u{3}is_first_boot\0\u{3}reserved_mebibytes\0\u{3}changed_at\0\u{3}created_at\0\u{3}made_with\0\u{3}was_ready\0\u{3}is_raw\0\u{3}upload_bytes\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -17018,6 +17423,11 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _isFirstBoot: Bool = false
     var _reservedMebibytes: Int64 = 0
     var _changedAt: UInt64 = 0
+    var _createdAt: Int64 = 0
+    var _madeWith: UInt64? = nil
+    var _wasReady: Bool = false
+    var _isRaw: Bool = false
+    var _uploadBytes: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -17042,6 +17452,11 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _isFirstBoot = source._isFirstBoot
       _reservedMebibytes = source._reservedMebibytes
       _changedAt = source._changedAt
+      _createdAt = source._createdAt
+      _madeWith = source._madeWith
+      _wasReady = source._wasReady
+      _isRaw = source._isRaw
+      _uploadBytes = source._uploadBytes
     }
   }
 
@@ -17113,6 +17528,11 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._isFirstBoot) }()
         case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._reservedMebibytes) }()
         case 18: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 19: try { try decoder.decodeSingularInt64Field(value: &_storage._createdAt) }()
+        case 20: try { try decoder.decodeSingularUInt64Field(value: &_storage._madeWith) }()
+        case 21: try { try decoder.decodeSingularBoolField(value: &_storage._wasReady) }()
+        case 22: try { try decoder.decodeSingularBoolField(value: &_storage._isRaw) }()
+        case 23: try { try decoder.decodeSingularInt64Field(value: &_storage._uploadBytes) }()
         default: break
         }
       }
@@ -17187,6 +17607,21 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._changedAt != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 18)
       }
+      if _storage._createdAt != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._createdAt, fieldNumber: 19)
+      }
+      try { if let v = _storage._madeWith {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 20)
+      } }()
+      if _storage._wasReady != false {
+        try visitor.visitSingularBoolField(value: _storage._wasReady, fieldNumber: 21)
+      }
+      if _storage._isRaw != false {
+        try visitor.visitSingularBoolField(value: _storage._isRaw, fieldNumber: 22)
+      }
+      if _storage._uploadBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._uploadBytes, fieldNumber: 23)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -17210,6 +17645,11 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._isFirstBoot != rhs_storage._isFirstBoot {return false}
         if _storage._reservedMebibytes != rhs_storage._reservedMebibytes {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._createdAt != rhs_storage._createdAt {return false}
+        if _storage._madeWith != rhs_storage._madeWith {return false}
+        if _storage._wasReady != rhs_storage._wasReady {return false}
+        if _storage._isRaw != rhs_storage._isRaw {return false}
+        if _storage._uploadBytes != rhs_storage._uploadBytes {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -17421,7 +17861,7 @@ nonisolated extension WireResizeVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireStorageStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StorageStep"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prepare\0\u{1}make\0\u{1}resize\0\u{1}delete\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}prepare\0\u{1}make\0\u{1}resize\0\u{1}delete\0\u{3}take_over\0\u{3}empty_bin\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17471,6 +17911,22 @@ nonisolated extension WireStorageStep: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.step = .delete(v)
         }
       }()
+      case 5: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.step != nil {try decoder.handleConflictingOneOf()}
+          self.step = .takeOver(v)
+        }
+      }()
+      case 6: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.step != nil {try decoder.handleConflictingOneOf()}
+          self.step = .emptyBin(v)
+        }
+      }()
       default: break
       }
     }
@@ -17498,6 +17954,14 @@ nonisolated extension WireStorageStep: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .delete(let v)? = self.step else { preconditionFailure() }
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
     }()
+    case .takeOver?: try {
+      guard case .takeOver(let v)? = self.step else { preconditionFailure() }
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
+    }()
+    case .emptyBin?: try {
+      guard case .emptyBin(let v)? = self.step else { preconditionFailure() }
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -17512,7 +17976,7 @@ nonisolated extension WireStorageStep: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StorageJobState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}steps\0\u{1}server\0\u{1}attempt\0\u{3}is_cancelled\0\u{3}only_server\0\u{1}failure\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}steps\0\u{1}server\0\u{1}attempt\0\u{3}is_cancelled\0\u{3}only_server\0\u{1}failure\0\u{3}is_snapshot\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17527,6 +17991,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isCancelled) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._onlyServer) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self._failure) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isSnapshot) }()
       default: break
       }
     }
@@ -17558,6 +18023,9 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._failure {
       try visitor.visitSingularStringField(value: v, fieldNumber: 7)
     } }()
+    if self.isSnapshot != false {
+      try visitor.visitSingularBoolField(value: self.isSnapshot, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17569,6 +18037,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.isCancelled != rhs.isCancelled {return false}
     if lhs._onlyServer != rhs._onlyServer {return false}
     if lhs._failure != rhs._failure {return false}
+    if lhs.isSnapshot != rhs.isSnapshot {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -17576,7 +18045,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".StorageState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repositories\0\u{1}volumes\0\u{1}templates\0\u{1}jobs\0\u{3}next_volume\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}repositories\0\u{1}volumes\0\u{1}templates\0\u{1}jobs\0\u{3}next_volume\0\u{1}claims\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17589,6 +18058,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.templates) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.jobs) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.nextVolume) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.claims) }()
       default: break
       }
     }
@@ -17610,6 +18080,9 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.nextVolume != 0 {
       try visitor.visitSingularUInt64Field(value: self.nextVolume, fieldNumber: 5)
     }
+    if !self.claims.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.claims, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -17619,6 +18092,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.templates != rhs.templates {return false}
     if lhs.jobs != rhs.jobs {return false}
     if lhs.nextVolume != rhs.nextVolume {return false}
+    if lhs.claims != rhs.claims {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,12 +1,12 @@
 import Glibc
-import Synchronization
 
-/// The program that libxl starts instead of a restricted device model. It changes two things, and then becomes the device model.
+/// The program that libxl starts instead of a restricted device model. It changes three things, and then becomes the device model.
 ///
 /// - After a resume or a migration, QEMU opens each disk once more when the guest may write to it. A restricted QEMU cannot reach the path
 ///   any more. Without `auto-read-only`, it opens the disk for writing at its start.
 /// - libxl lets a restricted device model write only the first 256 KiB of any file. Linux ends the process when the guest writes beyond
 ///   that, for example while it boots. So there is no limit if a disk is a file.
+/// - The writes of an emulated controller to a device of `HotplugScript` bypass Domain-0's cache, as those of blkback do.
 package struct DeviceModelLauncher: Sendable {
     /// This folder exists wherever Xen is installed, and the agent may write there. /run forbids programs.
     package static let standard = DeviceModelLauncher(path: "/var/lib/xen/ovm-device-model")
@@ -21,6 +21,7 @@ package struct DeviceModelLauncher: Sendable {
         for argument; do
           shift
           case $argument in
+            file=/dev/dm-*) argument=$argument,auto-read-only=off,cache.direct=on ;;
             file=/dev/*) argument=$argument,auto-read-only=off ;;
             file=*) argument=$argument,auto-read-only=off; ulimit -f unlimited ;;
           esac
@@ -30,30 +31,8 @@ package struct DeviceModelLauncher: Sendable {
 
         """
 
-    /// Several machines can start at the same time, and they share the draft.
-    private static let installing = Mutex(())
-
     /// Writes the program, unless it is there.
-    package func install() throws(FileFailure) { try Self.installing.withLock { (_) throws(FileFailure) in try write() } }
-
-    private func write() throws(FileFailure) {
-        if access(path, X_OK) == 0, isCurrent { return }
-        try DraftFile(path: path, draft: path + ".new").write { (descriptor) throws(FileFailure) in
-            let bytes = Array(Self.text.utf8)
-            guard Glibc.write(descriptor, bytes, bytes.count) == bytes.count, fchmod(descriptor, 0o700) == 0 else {
-                throw FileFailure("write \(path)", errno)
-            }
-        }
-    }
-
-    private var isCurrent: Bool {
-        let descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
-        guard descriptor >= 0 else { return false }
-        defer { close(descriptor) }
-        var bytes = [UInt8](repeating: 0, count: Self.text.utf8.count + 1)
-        let count = read(descriptor, &bytes, bytes.count)
-        return count >= 0 && bytes.prefix(count).elementsEqual(Self.text.utf8)
-    }
+    package func install() throws(FileFailure) { try InstalledScript(path: path, text: Self.text).install() }
 }
 
 /// The users of restricted device models. Domain N runs as the user with the number of this one plus N.

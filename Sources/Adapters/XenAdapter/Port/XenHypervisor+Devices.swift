@@ -61,7 +61,9 @@ extension XenHypervisor {
         }
         // Record the disk before the guest can write to it.
         try DiskRecord(try XenStore(library)).add(plan, to: domain)
-        let disk = LibxlDisk(plan, library: library)
+        var served = [plan]
+        try HotplugScript.serve(&served, what)
+        let disk = LibxlDisk(served[0], library: library)
         let code = library.libxl.libxl_device_disk_add(context.handle, domain, disk.pointer, nil)
         guard code != 0 else { return }
         let failure = context.failure(code, what)

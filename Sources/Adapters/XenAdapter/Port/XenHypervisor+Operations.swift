@@ -107,6 +107,11 @@ extension XenHypervisor {
             plan = try XenDomainPlan(specification)
             plan.serveDisplay(at: socket.path)
             try ReleasedStorage(specification.releasedPaths).check(plan.disks)
+        } catch {
+            throw XenFailure(what, reason: error.message)
+        }
+        try HotplugScript.serve(&plan.disks, what)
+        do throws(XenRefusal) {
             // A guest that resumes or migrates has its kernel in its memory.
             if stream == nil, specification.image == nil { try GrubImage.require(plan.boot.kernel) }
             let topology = plan.processors.hard == nil && plan.processors.soft == nil ? XenTopology(nodes: []) : try self.topology(context)

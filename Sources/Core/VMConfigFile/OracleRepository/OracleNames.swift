@@ -19,6 +19,13 @@ struct OracleNames {
 
     mutating func volume(_ text: String) -> String { volumes.add(text, Self.longestVolume) }
 
+    static func take(_ text: String, from taken: inout Set<String>) -> String {
+        var names = Names(taken: [])
+        swap(&names.taken, &taken)
+        defer { swap(&names.taken, &taken) }
+        return names.add(text, text.count > longestMachine ? longestVolume : longestMachine)
+    }
+
     /// Removes the number that Oracle VM Manager puts before a name: `12_web01` is web01.
     static func withoutNumber(_ name: String) -> String {
         let rest = name.drop { $0.isASCII && $0.isNumber }

@@ -67,6 +67,15 @@ package struct OracleRepository: Hashable, Sendable {
 
         /// - Parameter names: the names of volumes, virtual machines and templates.
         package init(names: Set<String>) { (volumeNames, machineNames, templateNames) = (names, names, names) }
+
+        /// Returns the volume that has a file, or a new one with a free name.
+        package mutating func volume(_ file: File) -> Volume {
+            if let name = volumes[file.path] { return Volume(name: name, file: file, isPresent: true) }
+            return Volume(name: Self.take(OracleRepositoryReader.baseName(of: file.path), from: &volumeNames), file: file)
+        }
+
+        /// Returns a free name that the pool accepts, as near to `text` as possible, and adds it to `taken`.
+        package static func take(_ text: String, from taken: inout Set<String>) -> String { OracleNames.take(text, from: &taken) }
     }
 
     /// From `running_pool` and `publish_pool`.
@@ -84,7 +93,7 @@ package struct OracleRepository: Hashable, Sendable {
     ///
     /// - Parameters:
     ///   - files: all files, in any order.
-    ///   - configurations: the texts of the files in `configurationPaths(in:)`, by their paths.
+    ///   - configurations: the texts of the files in `textPaths(in:)`, by their paths.
     ///   - location: the folder where the servers of the pool find the repository now.
     ///   - identity: a text that no other repository has. A vm.cfg without a UUID gets one that is made from it, so that the next run
     ///     recognises the machine.
@@ -104,12 +113,16 @@ package struct OracleRepository: Hashable, Sendable {
         OracleFolder(rawValue: String(path.prefix { $0 != "/" })) != nil
     }
 
-    /// Returns the vm.cfg files among the files of a repository, sorted by path.
-    package static func configurationPaths(in files: [File]) -> [String] {
-        files.map(\.path).filter { path in
-            let parts = path.split(separator: "/")
-            return parts.count == 3 && parts[2] == "vm.cfg" && OracleFolder(rawValue: String(parts[0]))?.hasMachines == true
-        }.sorted()
+    /// The file in which Oracle VM 2.2 names the repository: `OVS_REPO_UUID=…`.
+    static let identityFile = ".ovsrepo"
+
+    /// Returns the texts to read: the identity of the repository, and the vm.cfg files, sorted by path.
+    package static func textPaths(in files: [File]) -> [String] {
+        [identityFile]
+            + files.map(\.path).filter { path in
+                let parts = path.split(separator: "/")
+                return parts.count == 3 && parts[2] == "vm.cfg" && OracleFolder(rawValue: String(parts[0]))?.hasMachines == true
+            }.sorted()
     }
 }
 

@@ -1,6 +1,7 @@
 /// Finds the objects of an Oracle VM 2.x repository.
 struct OracleRepositoryReader {
     private static let mostProblems = 1_000
+    private static let mounts = "/var/ovs/mount/"
     /// Smaller files, such as logs and notes, are no disks.
     private static let smallestDisk: Int64 = 1 << 20
 
@@ -9,6 +10,8 @@ struct OracleRepositoryReader {
     private let configurations: [String: String]
     private let location: String
     private let identity: String
+    /// The UUID of this repository in `/var/ovs/mount/UUID`, in upper case. Nil if nothing tells which one it is.
+    private let mount: String?
     private let present: OracleRepository.Present
     private var names: OracleNames
     private var repository = OracleRepository()
@@ -28,7 +31,20 @@ struct OracleRepositoryReader {
         self.location = location == "/" ? "" : location
         self.identity = identity
         self.present = present
+        mount = Self.ownMount(configurations, location)
         names = OracleNames(present)
+    }
+
+    /// The repository's own UUID is in a file, or in its path. Without both, it is known only if all vm.cfg files name the same one.
+    private static func ownMount(_ texts: [String: String], _ location: String) -> String? {
+        func uuids(in text: String, after word: String) -> [String] {
+            (" " + text).split(separator: word).dropFirst().map {
+                $0.prefix { $0.isHexDigit || $0 == "-" }.filter(\.isHexDigit).uppercased()
+            }
+        }
+        let stated = uuids(in: texts[OracleRepository.identityFile] ?? "", after: "OVS_REPO_UUID=") + uuids(in: location, after: mounts)
+        let named = Set(texts.values.flatMap { uuids(in: $0, after: mounts) })
+        return stated.first ?? (named.count == 1 ? named.first : nil)
     }
 
     mutating func read() -> OracleRepository {
@@ -84,6 +100,14 @@ struct OracleRepositoryReader {
         var settings: DomainSettings
         do throws(DomainConfigurationError) { settings = try DomainConfigurationText.parse(text, file: path).settings } catch {
             return report(path, error.message)
+        }
+        if mount == nil, settings.disks.contains(where: { Self.plain($0.target).hasPrefix(Self.mounts) }) {
+            return report(
+                path,
+                """
+                The vm.cfg files name several repositories below \(Self.mounts), and the file .ovsrepo does not say which one this is. \
+                Write the line `OVS_REPO_UUID=UUID` into \(DisplayText.printable(location))/.ovsrepo, then adopt the repository again.
+                """)
         }
         let uuid = settings.uuid ?? OracleNames.uuid(of: folder, in: identity)
         settings.uuid = uuid
@@ -188,10 +212,10 @@ struct OracleRepositoryReader {
     private func pathWithin(_ path: String) -> String? {
         let path = Self.plain(path)
         for root in ["\(location)/", "/OVS/"] where path.hasPrefix(root) { return String(path.dropFirst(root.count)) }
-        let mounts = "/var/ovs/mount/"
-        guard path.hasPrefix(mounts) else { return nil }
-        let parts = path.dropFirst(mounts.count).split(separator: "/", maxSplits: 1)
-        return parts.count == 2 ? String(parts[1]) : nil
+        guard path.hasPrefix(Self.mounts) else { return nil }
+        let parts = path.dropFirst(Self.mounts.count).split(separator: "/", maxSplits: 1)
+        // Another repository can have a file with the same name.
+        return parts.count == 2 && parts[0].filter(\.isHexDigit).uppercased() == mount ? String(parts[1]) : nil
     }
 
     /// Returns the path without double slashes. A path that leads upwards has no file in the list, so it counts as missing.
@@ -202,7 +226,7 @@ struct OracleRepositoryReader {
     private static func isHidden(_ path: String) -> Bool { path.split(separator: "/").contains { $0.first == "." } }
 
     /// Returns the file's name without the folders and the ending.
-    private static func baseName(of path: String) -> String {
+    static func baseName(of path: String) -> String {
         let name = path.split(separator: "/").last.map(String.init) ?? path
         return name.lastIndex(of: ".").map { String(name[..<$0]) } ?? name
     }

@@ -96,6 +96,7 @@ struct AgentProcess {
         let network = try makeNetwork(configuration, certificates, loops.next())
         var storageSettings = VolumeStorageSettings()
         if let rate = configuration.storageMebibytesPerSecond { storageSettings.copyBytesPerSecond = Int64(rate) << 20 }
+        if configuration.hypervisor == .xen { storageSettings.dmsetup = "/sbin/dmsetup" }
         let volumes = VolumeStorage(
             pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool(), settings: storageSettings)
         let checks = AgentChecks(
@@ -113,12 +114,13 @@ struct AgentProcess {
         }
         let history = UsageHistory(folder: "\(directory.path)/usage", pool: try UniqueIdentifier.required(configuration.pool))
         let query = try NetworkAddress.required(configuration.queryAddress)
+        let archive = PoolReplay(past: storage, decoder: WireSnapshotCoding())
         let server = APIListener(
             configuration: APIListenerConfiguration(
                 host: query.host, port: query.port, tls: certificates.query, issuer: certificates.issuer,
                 requestsPerSecond: configuration.requestsPerSecond ?? APILimits.requestsPerSecond,
                 generation: configuration.poolGeneration), gateway: loop,
-            archive: PoolReplay(past: storage, decoder: WireSnapshotCoding()),
+            archive: archive,
             clock: SystemClock(), logger: Logger(label: "ovm.query"), audit: Logger(label: "ovm.audit"),
             monitoring: APIMonitoring(
                 factory: store, sources: [ProcessFigures(), loop, storage, network, renewal, store],
@@ -129,6 +131,8 @@ struct AgentProcess {
                 file: directory.signOnFile, clock: SystemClock(), group: MultiThreadedEventLoopGroup.singleton,
                 log: Logger(label: "ovm.sso")),
             pages: pages)
+        let descriptions = DescriptionKeeper(
+            on: ServerID(configuration.server), pool: loop, archive: archive, volumes: volumes, log: Logger(label: "ovm.storage"))
         let consoleLogs = ConsoleLogKeeping(on: ServerID(configuration.server), pool: loop, consoles: machines)
         log.info("The agent has started as server \(configuration.name) (\(configuration.server)) of pool \"\(configuration.poolName)\".")
         do {
@@ -138,6 +142,7 @@ struct AgentProcess {
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
                     { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
+                    { await volumes.tendGuestDevices() }, { await descriptions.run() },
                 ])
         } catch {
             // Peers also get the goodbye message of an agent that stops because of an error.

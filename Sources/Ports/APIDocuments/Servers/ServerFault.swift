@@ -24,6 +24,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case importFails = "import-fails"
     case firstBootFails = "first-boot-fails"
     case dataDirectoryUnusable = "data-directory-unusable"
+    case dataDiskNearlyFull = "data-disk-nearly-full"
     case repositoryUnwritable = "repository-unwritable"
     case consoleLogsOff = "console-logs-off"
     case shutdownUnitInactive = "shutdown-unit-inactive"
@@ -36,7 +37,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .clockNotSynchronised, .clockUnreadable: .clock
         case .portUnavailable, .agentSilent: .ports
         case .importFails, .firstBootFails: .importSandbox
-        case .dataDirectoryUnusable, .repositoryUnwritable: .storage
+        case .dataDirectoryUnusable, .dataDiskNearlyFull, .repositoryUnwritable: .storage
         case .consoleLogsOff: .consoleLogs
         case .shutdownUnitInactive: .shutdown
         }
@@ -56,6 +57,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .importFails: "Disk images cannot be imported."
         case .firstBootFails: "The image with the settings for a machine's first boot cannot be made."
         case .dataDirectoryUnusable: "The data directory cannot be used."
+        case .dataDiskNearlyFull: "The disk with the data directory is nearly full. The agent stops when that disk is full."
         case .repositoryUnwritable: "The server cannot write to a repository."
         case .consoleLogsOff: "The consoles of guests are not logged. xenconsoled needs the option --log=guest, and its folder."
         case .shutdownUnitInactive: "A reboot of the server would cut the power of its guests, because ovm-guests.service is not active."
@@ -95,6 +97,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
             "Run `apt-get install qemu-utils bubblewrap`. If both are installed, run `ovm doctor` on the server to find the cause."
         case .firstBootFails: "Run `apt-get install xorriso`. If it is installed, run `ovm doctor` on the server to find the cause."
         case .dataDirectoryUnusable: "Check that its file system answers, has free space and is mounted for writing."
+        case .dataDiskNearlyFull: "Free some space on the server. `du -xh -d 2 /var` shows what takes it."
         case .repositoryUnwritable:
             "Check that the storage answers, has free space and is mounted for writing. An NFS export needs no_root_squash."
         case .consoleLogsOff:

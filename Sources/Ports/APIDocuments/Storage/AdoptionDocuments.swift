@@ -1,17 +1,21 @@
-/// The request to take over the content of an Oracle VM 2.x repository (`POST /v1/repositories/{name}/adopt`).
+/// The request to take over the content of a repository (`POST /v1/repositories/{name}/adopt`).
 package struct AdoptRepositoryRequest: Codable, Hashable, Sendable {
     /// Whether to report only, and change nothing.
     package var dryRun: Bool?
     /// The name of the group that shares the new objects (default: the only group of the caller).
     package var group: String?
 
-    package init(dryRun: Bool? = nil, group: String? = nil) {
+    /// The path of one raw file within the repository, or the name of a logical volume. Only this file is adopted then.
+    package var file: String?
+
+    package init(dryRun: Bool? = nil, group: String? = nil, file: String? = nil) {
+        self.file = file
         self.dryRun = dryRun
         self.group = group
     }
 }
 
-/// The content of an Oracle VM 2.x repository, and what becomes of it.
+/// The content of a repository, and what becomes of it.
 package struct AdoptionDocument: Codable, Hashable, Sendable {
     /// ISO files and shared disks first, then templates and virtual machines, and then everything that is left out.
     package var objects: [AdoptedObjectDocument]
@@ -24,7 +28,7 @@ package struct AdoptionDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// An object of an Oracle VM 2.x repository.
+/// An object of a repository.
 package struct AdoptedObjectDocument: Codable, Hashable, Sendable {
     /// `vm`, `template`, `iso`, `disk`, or `file` for everything else.
     package var kind: String

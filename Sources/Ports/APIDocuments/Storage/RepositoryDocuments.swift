@@ -21,6 +21,12 @@ package struct RepositoryDocument: Codable, Hashable, Sendable {
     package var servers: [String]
     /// The number of its volumes that the reader sees.
     package var volumeCount: Int
+    /// The sizes of all its volumes together. Absent if no server sees the repository, as for `binMiB`.
+    package var allocatedMiB: Int?
+    /// The limit for `allocatedMiB`, in percent of the capacity.
+    package var overcommitPercent: Int?
+    /// The space that deleted volumes still take.
+    package var binMiB: Int?
 
     package init(
         name: String, id: UInt64, kind: String, location: String, identity: String, status: String, task: UInt64? = nil,
@@ -67,8 +73,11 @@ package struct CreateRepositoryRequest: Codable, Hashable, Sendable {
     package var thinPool: String?
     /// The name of a server that sees the storage; any server if absent.
     package var server: String?
+    /// Whether to take the repository away from the pool that owns it.
+    package var takeOver: Bool?
 
-    package init(name: String, path: String? = nil, thinPool: String? = nil, server: String? = nil) {
+    package init(name: String, path: String? = nil, thinPool: String? = nil, server: String? = nil, takeOver: Bool? = nil) {
+        self.takeOver = takeOver
         self.name = name
         self.path = path
         self.thinPool = thinPool
@@ -76,11 +85,15 @@ package struct CreateRepositoryRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to rename a repository (`PATCH /v1/repositories/{name}`).
+/// The request to change a repository (`PATCH /v1/repositories/{name}`). Absent values stay unchanged.
 package struct ChangeRepositoryRequest: Codable, Hashable, Sendable {
-    package var name: String
+    package var name: String?
+    package var overcommitPercent: Int?
 
-    package init(name: String) { self.name = name }
+    package init(name: String? = nil, overcommitPercent: Int? = nil) {
+        self.name = name
+        self.overcommitPercent = overcommitPercent
+    }
 }
 
 /// A file in a repository.
@@ -93,6 +106,14 @@ package struct StoredFileDocument: Codable, Hashable, Sendable {
     package var changedAt: APITime
     /// The name of the volume that the file belongs to. Absent if the pool does not know the file.
     package var volume: String?
+    /// The virtual machines that have the file, under any path. Absent if there is none.
+    package var machines: [String]?
+    /// The size that the pool has recorded for the volume. Absent unless the file has another size.
+    package var expectedMiB: Int?
+    /// `own` if the file's note names its volume, `other` if it names another volume, and `none` if no pool has made or adopted the file.
+    package var note: String?
+    /// The format of a foreign disk image. Absent for raw data and for all other files.
+    package var format: String?
 
     package init(file: String, bytes: Int64, allocatedBytes: Int64, changedAt: APITime, volume: String?) {
         self.file = file
@@ -118,4 +139,33 @@ package struct StoredFileListDocument: PagedDocument, Hashable {
         files += page.files
         next = page.next
     }
+}
+
+/// A deleted volume in the bin of a repository.
+package struct DeletedVolumeDocument: Codable, Hashable, Sendable {
+    /// The value of `restoreFrom` that brings it back.
+    package var entry: String
+    package var name: String
+    package var kind: String
+    package var repository: String
+    package var bytes: Int64
+    package var allocatedBytes: Int64
+    package var deletedAt: APITime
+
+    package init(entry: String, name: String, kind: String, repository: String, bytes: Int64, allocatedBytes: Int64, deletedAt: APITime) {
+        self.entry = entry
+        self.name = name
+        self.kind = kind
+        self.repository = repository
+        self.bytes = bytes
+        self.allocatedBytes = allocatedBytes
+        self.deletedAt = deletedAt
+    }
+}
+
+/// The deleted volumes of a repository, the newest first (`GET /v1/repositories/{name}/bin`).
+package struct BinDocument: Codable, Hashable, Sendable {
+    package var volumes: [DeletedVolumeDocument]
+
+    package init(volumes: [DeletedVolumeDocument]) { self.volumes = volumes }
 }

@@ -86,6 +86,8 @@ package struct CreateTemplateRequest: Codable, Hashable, Sendable {
     package var fromPackage: String?
     /// The type of the virtual machines, if the disks are imported: `hvm` (the default) or `pvh`.
     package var domainType: String?
+    /// `raw` accepts any raw data in the package.
+    package var format: String?
     /// The name of the repository for the disks. If absent, they stay in the repository of their originals.
     package var repository: String?
     /// The name of the group that shares the template (default: the only group of the caller).

@@ -32,6 +32,8 @@ package struct VolumeDocument: Codable, Hashable, Sendable {
     package var template: String?
     /// The content of an uploaded package; absent until a server has looked.
     package var contents: PackageContentsDocument?
+    /// The name of the virtual machine that it was made with. It is deleted with the disks of that machine.
+    package var madeWith: String?
 
     package init(
         name: String, id: UInt64, kind: String, repository: String, path: String, sizeMiB: Int, status: String, cause: String? = nil,
@@ -78,6 +80,8 @@ package struct PackageMemberDocument: Codable, Hashable, Sendable {
     package var format: String
     /// The size of the disk that a guest sees.
     package var sizeMiB: Int
+    /// True for raw data without a known and complete partition table or file system. Its import needs `format`. Otherwise absent.
+    package var unrecognised: Bool?
 
     package init(name: String, format: String, sizeMiB: Int) {
         self.name = name
@@ -121,8 +125,8 @@ package struct VolumeListDocument: PagedDocument, Hashable {
 
 /// The request to create a volume (`POST /v1/volumes`).
 ///
-/// Exactly one of these gives the content: `sizeMiB` (an empty disk), `copyOf`, `url`, `upload`, or `importFrom`. With `copyOf`, `sizeMiB`
-/// can make the copy larger.
+/// Exactly one of these gives the content: `sizeMiB` (an empty disk), `copyOf`, `url`, `upload`, `importFrom` or `restoreFrom`. With
+/// `copyOf`, `sizeMiB` can make the copy larger.
 package struct CreateVolumeRequest: Codable, Hashable, Sendable {
     package var name: String
     /// `disk` (the default), `iso` or `package`.
@@ -141,13 +145,20 @@ package struct CreateVolumeRequest: Codable, Hashable, Sendable {
     package var importFrom: String?
     /// The name of the disk image within the package. It can be absent if the package has only one.
     package var member: String?
+    /// An entry of the bin of `repository`.
+    package var restoreFrom: String?
+    /// `raw` accepts any data from `upload`, `url` or `importFrom`.
+    package var format: String?
     /// The name of the group that shares the volume (default: the only group of the caller).
     package var group: String?
 
     package init(
         name: String, kind: String? = nil, repository: String? = nil, sizeMiB: Int? = nil, copyOf: String? = nil, url: String? = nil,
-        upload: UploadRequest? = nil, sha256: String? = nil, importFrom: String? = nil, member: String? = nil, group: String? = nil
+        upload: UploadRequest? = nil, sha256: String? = nil, importFrom: String? = nil, member: String? = nil, group: String? = nil,
+        restoreFrom: String? = nil, format: String? = nil
     ) {
+        self.restoreFrom = restoreFrom
+        self.format = format
         self.name = name
         self.kind = kind
         self.repository = repository
@@ -181,8 +192,12 @@ package struct ChangeVolumeRequest: Codable, Hashable, Sendable {
     package var sizeMiB: Int?
     /// Whether all accounts may use an ISO file or a package.
     package var approved: Bool?
+    package var name: String?
+    package var group: String?
 
-    package init(sizeMiB: Int? = nil, approved: Bool? = nil) {
+    package init(sizeMiB: Int? = nil, approved: Bool? = nil, name: String? = nil, group: String? = nil) {
+        self.name = name
+        self.group = group
         self.sizeMiB = sizeMiB
         self.approved = approved
     }

@@ -5,23 +5,24 @@ extension AdoptionDocument: NamedDocument {
 }
 
 extension AdoptionDocument {
-    /// Adds the answer to a later request. It shows the objects of the earlier ones as present.
+    /// Adds the answer to a later request. It shows the objects of the earlier ones as present, or not at all.
     package mutating func update(with later: AdoptionDocument) {
-        let adopted = Dictionary(objects.filter { $0.status == "adopted" }.map { ($0.source, $0) }) { first, _ in first }
-        objects = later.objects.map { object in object.status == "present" ? adopted[object.source] ?? object : object }
+        let adopted = objects.filter { $0.status == "adopted" }
+        let known = Set(adopted.map { [$0.kind, $0.name] })
+        objects = adopted + later.objects.filter { $0.status != "present" || !known.contains([$0.kind, $0.name]) }
         remaining = later.remaining
     }
 }
 
-/// The adoption of an Oracle VM 2.x repository as text for people.
+/// The adoption of a repository as text for people.
 package enum AdoptionText {
     /// - Parameter isTrial: whether nothing was changed.
     package static func text(of adoption: AdoptionDocument, in repository: String, isTrial: Bool) -> TextBlocks {
         guard !adoption.objects.isEmpty else {
             return TextBlocks([
                 """
-                Repository "\(repository)" does not look like an Oracle VM repository. There is nothing to adopt in these folders: \
-                running_pool, seed_pool, iso_pool, publish_pool, sharedDisk. Check the path with `ovm storage show \(repository)`.\n
+                Repository "\(repository)" has nothing that a pool or Oracle VM has made and that this pool lacks. \
+                `ovm storage check \(repository)` lists other files, and `--file` adopts one of them.\n
                 """
             ])
         }

@@ -16,7 +16,7 @@ extension PoolClient {
         try await readAll(StoredFileListDocument.self, Self.path(ofRepository: name) + "/files")
     }
 
-    /// Takes over objects of an Oracle VM 2.x repository. Repeat this until none remain.
+    /// Takes over objects of a repository. Repeat this until none remain.
     package func adoptRepository(_ name: String, _ request: AdoptRepositoryRequest) async throws(ClientError) -> AdoptionDocument {
         try await write(AdoptionDocument.self, .POST, Self.path(ofRepository: name) + "/adopt", request)
     }
@@ -26,7 +26,25 @@ extension PoolClient {
     }
 
     package func renameRepository(_ name: String, to new: String) async throws(ClientError) -> RepositoryDocument {
-        try await write(RepositoryDocument.self, .PATCH, Self.path(ofRepository: name), ChangeRepositoryRequest(name: new))
+        try await changeRepository(name, ChangeRepositoryRequest(name: new))
+    }
+
+    package func changeRepository(_ name: String, _ request: ChangeRepositoryRequest) async throws(ClientError) -> RepositoryDocument {
+        try await write(RepositoryDocument.self, .PATCH, Self.path(ofRepository: name), request)
+    }
+
+    /// The deleted volumes of one repository, or of all that a server sees. The newest come first.
+    package func bin(of name: String?) async throws(ClientError) -> BinDocument {
+        var names = name.map { [$0] } ?? []
+        if name == nil { names = try await repositories().repositories.filter { $0.status == "ready" }.map(\.name) }
+        var volumes: [DeletedVolumeDocument] = []
+        for name in names { volumes += try await read(BinDocument.self, Self.path(ofRepository: name) + "/bin").volumes }
+        return BinDocument(volumes: volumes.sorted { $0.deletedAt > $1.deletedAt })
+    }
+
+    /// - Returns: a document with the task that does it.
+    package func emptyBin(of name: String) async throws(ClientError) -> DoneDocument {
+        try await write(DoneDocument.self, .DELETE, Self.path(ofRepository: name) + "/bin")
     }
 
     /// Takes a repository out of the pool. Its files stay.

@@ -5,12 +5,14 @@ package enum RepositoryText {
     package static func table(of repositories: [RepositoryDocument]) -> TextTable {
         var table = TextTable([
             .init("NAME"), .init("KIND"), .init("LOCATION"), .init("STATUS", isStatus: true), .init("FREE", .right), .init("SIZE", .right),
-            .init("CLONES"), .init("VOLUMES", .right), .init("SERVERS"), .init("ID", .right, isWide: true), .init("IDENTITY", isWide: true),
+            .init("ALLOCATED", .right), .init("CLONES"), .init("VOLUMES", .right), .init("SERVERS"), .init("ID", .right, isWide: true),
+            .init("IDENTITY", isWide: true),
         ])
         for repository in repositories {
             table.add([
                 repository.name, repository.kind, repository.location, repository.status, amount(repository.freeMiB),
-                amount(repository.capacityMiB), repository.canClone.map { $0 ? "at once" : "copies" } ?? "", String(repository.volumeCount),
+                amount(repository.capacityMiB), allocation(of: repository) ?? "",
+                repository.canClone.map { $0 ? "at once" : "copies" } ?? "", String(repository.volumeCount),
                 repository.servers.joined(separator: ","), String(repository.id), repository.identity,
             ])
         }
@@ -27,11 +29,34 @@ package enum RepositoryText {
         if let free = repository.freeMiB, let capacity = repository.capacityMiB {
             list.add("free", "\(amount(free)) of \(amount(capacity))")
         }
+        let limit = repository.overcommitPercent.map { "; the limit is \($0) %" } ?? ""
+        list.add("allocated", allocation(of: repository).map { "\(amount(repository.allocatedMiB)) (\($0) of the size\(limit))" })
+        list.add("bin", repository.binMiB.flatMap { $0 > 0 ? amount($0) : nil })
         list.add("clones", repository.canClone.map { $0 ? "ready at once, without a copy" : "full copies" })
         list.add("servers", repository.servers.isEmpty ? "no server sees it" : repository.servers.joined(separator: ", "))
         list.add("volumes", String(repository.volumeCount))
         list.add("task", repository.task.map(String.init))
         return list
+    }
+
+    /// The sizes of all volumes in percent of the capacity.
+    private static func allocation(of repository: RepositoryDocument) -> String? {
+        guard let allocated = repository.allocatedMiB, let capacity = repository.capacityMiB, capacity > 0 else { return nil }
+        return "\(Int(Double(allocated) * 100 / Double(capacity))) %"
+    }
+
+    package static func table(of bin: BinDocument) -> TextTable {
+        var table = TextTable([
+            .init("NAME"), .init("KIND"), .init("SIZE", .right), .init("ON DISK", .right), .init("REPOSITORY"), .init("DELETED"),
+            .init("ENTRY"),
+        ])
+        for volume in bin.volumes {
+            table.add([
+                volume.name, volume.kind, QuantityText.bytes(volume.bytes), QuantityText.bytes(volume.allocatedBytes), volume.repository,
+                QuantityText.time(volume.deletedAt), volume.entry,
+            ])
+        }
+        return table
     }
 
     private static func amount(_ mebibytes: Int?) -> String { mebibytes.map { QuantityText.memory(mebibytes: $0) } ?? "" }
@@ -59,4 +84,8 @@ extension RepositoryText {
         default: return TextTable.printable("\(begin) These servers see it: \(repository.servers.joined(separator: ", ")).")
         }
     }
+}
+
+extension BinDocument: NamedDocument {
+    package var names: [String] { volumes.map(\.name) }
 }

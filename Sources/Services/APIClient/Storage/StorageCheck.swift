@@ -1,10 +1,11 @@
+import PoolModel
 package import APIDocuments
 
 /// The files of repositories compared with the pool's volumes. This document is made here.
 package struct StorageCheckDocument: Codable, Hashable, Sendable {
     package struct Repository: Codable, Hashable, Sendable {
         package var name: String
-        /// The files that belong to no volume, or all files.
+        /// The files that belong to no volume or do not match theirs, or all files.
         package var files: [StoredFileDocument]
         /// The names of complete volumes whose files are missing.
         package var missing: [String]
@@ -13,6 +14,11 @@ package struct StorageCheckDocument: Codable, Hashable, Sendable {
     package var repositories: [Repository]
 
     package init(repositories: [Repository]) { self.repositories = repositories }
+}
+
+extension StoredFileDocument {
+    /// Whether the file is not the one that the pool has recorded for its volume.
+    package var isAtOdds: Bool { volume != nil && (expectedMiB != nil || note ?? "own" != "own") }
 }
 
 extension StorageCheckDocument: NamedDocument {
@@ -26,7 +32,7 @@ extension StorageCheckDocument.Repository {
     package init(_ name: String, files: [StoredFileDocument], volumes: [VolumeDocument], keepsAll: Bool) {
         let present = Set(files.compactMap(\.volume))
         self.init(
-            name: name, files: keepsAll ? files : files.filter { $0.volume == nil },
+            name: name, files: keepsAll ? files : files.filter { $0.volume == nil || $0.isAtOdds },
             missing: volumes.filter { ["ready", "resizing", "missing"].contains($0.status) && !present.contains($0.name) }.map(\.name))
     }
 }
@@ -55,17 +61,18 @@ extension RepositoryText {
         if !files.isEmpty {
             var table = TextTable([
                 .init("REPOSITORY"), .init("FILE"), .init("SIZE", .right), .init("ON DISK", .right), .init("CHANGED"), .init("VOLUME"),
+                .init("USED BY"),
             ])
             for (repository, file) in files {
                 table.add([
                     repository, file.file, QuantityText.bytes(file.bytes), QuantityText.bytes(file.allocatedBytes),
-                    QuantityText.time(file.changedAt), file.volume ?? "-",
+                    QuantityText.time(file.changedAt), file.volume ?? "-", (file.machines ?? ["-"]).joined(separator: ", "),
                 ])
             }
             blocks.append(table)
         }
-        let strangers = files.count { $0.1.volume == nil }
-        blocks.append(sentence(strangers: strangers, repositories: check.repositories.count))
+        blocks.append(sentence(strangers: files.count { $0.1.volume == nil }))
+        for repository in check.repositories { blocks += advice(about: repository).map { TextTable.printable($0) + "\n" } }
         for repository in check.repositories where !repository.missing.isEmpty {
             let names = TextTable.printable(repository.missing.joined(separator: ", "))
             blocks.append(
@@ -74,9 +81,36 @@ extension RepositoryText {
         return TextBlocks(blocks)
     }
 
-    private static func sentence(strangers: Int, repositories: Int) -> String {
+    private static func advice(about repository: StorageCheckDocument.Repository) -> [String] {
+        var lines: [String] = []
+        let (unknown, adopt) = (repository.files.filter { $0.volume == nil }, "ovm storage adopt \(repository.name)")
+        if unknown.contains(where: { $0.note == "other" }) {
+            lines.append("A pool has made some of the unknown files. `\(adopt)` brings them back.")
+        }
+        for file in unknown {
+            guard let machines = file.machines else { continue }
+            let cure = file.format == nil ? " To make it a disk of the pool, run `\(adopt) --file \(file.file.shellWord)`." : ""
+            lines.append("Do not delete \(file.file): \(machines.joined(separator: ", ")) uses it.\(cure)")
+        }
+        for file in repository.files where file.isAtOdds {
+            let volume = file.volume ?? ""
+            if let expected = file.expectedMiB {
+                lines.append(
+                    "\(file.file) has \(file.bytes) bytes, but \"\(volume)\" should have \(expected) MiB. "
+                        + "The file may be from another time.")
+            }
+            if file.note != "own" {
+                lines.append(
+                    "The pool did not make \(file.file) for \"\(volume)\". Check its content. To use it, run "
+                        + "`ovm disk rm \(volume)`, which keeps the file, and then `\(adopt) --file \(file.file.shellWord)`.")
+            }
+        }
+        return lines
+    }
+
+    private static func sentence(strangers: Int) -> String {
         guard strangers > 0 else { return "No unknown files were found.\n" }
         let count = strangers == 1 ? "1 file is" : "\(strangers) files are"
-        return "\(count) unknown to the pool. The pool never deletes unknown files. If nobody needs such a file, delete it by hand.\n"
+        return "\(count) unknown to the pool. The pool never deletes unknown files.\n"
     }
 }

@@ -40,6 +40,7 @@ package enum VolumeText {
         if volume.kind != "disk" { list.add("approved", volume.approved ? "yes, all accounts may use it" : "no") }
         list.add("owner", volume.owner)
         list.add("group", volume.group)
+        list.add("made with", volume.madeWith)
         list.add("SHA-256", volume.sha256)
         list.add("contents", (volume.contents?.members ?? []).map(words))
         list.add("virtual machine", volume.contents?.machine.map(words))

@@ -54,7 +54,8 @@ extension PoolAPI {
             let warnings = read.configuration.adding(found).warnings
             return MachineCreatedDocument(
                 machine: self.completeDocument(of: machine, state, for: request),
-                warnings: warnings.map { ConfigurationWarningDocument($0) }, task: state.taskMakingDisks(of: machine)?.number)
+                warnings: warnings.map { ConfigurationWarningDocument($0) },
+                task: state.taskMakingDisks(of: machine)?.number ?? state.unsuccessfulTask(of: written))
         }
         return .json(
             Answered(made.document, answer: made.answer), status: 201,

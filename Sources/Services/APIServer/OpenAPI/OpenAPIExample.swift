@@ -57,7 +57,9 @@ enum OpenAPIExample {
         "CreateVolume.url", "CreateVolume.sha256", "CreateVolume.upload", "CreateVolume.importFrom", "CreateVolume.member",
         "CreateVolume.group", "Template.cause", "Template.task", "TemplateList.next", "CreateTemplate.fromPackage",
         "CreateTemplate.domainType", "CreateTemplate.group", "NewDisk.volume", "CloneMachine.group",
-        "BeginBrowserSession.token",
+        "BeginBrowserSession.token", "CreateRepository.takeOver", "File.expectedMiB", "File.format", "AdoptRepository.file",
+        "PackageMember.unrecognised",
+        "CreateVolume.restoreFrom", "CreateVolume.format", "CreateTemplate.format", "ChangeVolume.name", "ChangeVolume.group",
     ]
 
     /// The examples of answers that are not documents of the pool, by operation.
@@ -97,7 +99,7 @@ enum OpenAPIExample {
         "detail": "There is no virtual machine \"web09\". For a list, use GET /v1/vms.", "cure": "For a list, use GET /v1/vms.",
         "ProcessorGap.features": "avx512f", "ProcessorGap.vendor": "AuthenticAMD", "ProcessorGap.server": "bravo",
         "warnings": "Virtual machines that start on alpha cannot migrate live to bravo. The CPUs of bravo lack avx512f.",
-        "owner": "anna", "group": "shop", "label": "backup script",
+        "note": "own", "entry": "1797757214000-7-data01", "owner": "anna", "group": "shop", "label": "backup script",
         "deviceCode": "GmRhmhcxhwAzkoEqiMEg_DnyEysNkuNhszIySk9eS", "userCode": "WDJB-MJHT",
         "SetCertificate.chain": "-----BEGIN CERTIFICATE-----…", "SetCertificate.privateKey": "…",
 

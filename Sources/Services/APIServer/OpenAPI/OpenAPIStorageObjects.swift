@@ -9,46 +9,65 @@ extension OpenAPIDocument {
     private static let next = Property.optional("next", .text)
     private static let size = OpenAPISchema.whole(1...PoolLimits.volumeMebibytes)
     private static let group = Property.optional("group", .form(.groupName))
+    private static let overcommit = Property.optional("overcommitPercent", .whole(PoolLimits.overcommitPercents))
+    private static let format = Property.optional("format", .form(.word("raw")))
     private static let repository = Property.optional("repository", .form(.repositoryName))
 
     private static let repositoryObjects = [
         OpenAPIObject(
             "Repository",
             "A part of the pool's storage. `identity`: an identifier that is stored in the repository itself. `canClone`: whether disks "
-                + "can be cloned without a copy of their data. `task`: the task that prepares the repository.",
+                + "can be cloned without a copy of their data. `task`: the task that prepares the repository. `allocatedMiB`: the sizes of "
+                + "all volumes together. `overcommitPercent`: the limit for that, in percent of the capacity. `binMiB`: the space of deleted "
+                + "volumes.",
             [
                 Property("name", .form(.repositoryName)), Property("id", .integer), Property("kind", .form(.repositoryKind)),
                 Property("location", .text), Property("identity", .form(.uuid)), Property("status", .form(.repositoryStatus)),
                 .optional("task", .integer), .optional("capacityMiB", .integer), .optional("freeMiB", .integer),
                 .optional("canClone", .boolean), Property("servers", .list(.form(.serverName))), Property("volumeCount", .integer),
+                .optional("allocatedMiB", .integer), overcommit, .optional("binMiB", .integer),
             ]),
         OpenAPIObject("RepositoryList", "All repositories.", [Property("repositories", .list(.named("Repository"))), next]),
         OpenAPIObject(
             "CreateRepository",
             "A new repository: a folder (`path`) or a thin pool of LVM (`thinPool`, as GROUP/POOL). `server`: a server that sees the "
-                + "storage.",
+                + "storage. `takeOver`: take the repository away from the pool that owns it.",
             [
                 Property("name", .form(.repositoryName)), .optional("path", .form(.folder)), .optional("thinPool", .form(.thinPool)),
-                .optional("server", .form(.serverName)),
+                .optional("server", .form(.serverName)), .optional("takeOver", .boolean),
             ]),
-        OpenAPIObject("ChangeRepository", "The new name of a repository.", [Property("name", .form(.repositoryName))]),
+        OpenAPIObject("ChangeRepository", "Changes of a repository.", [.optional("name", .form(.repositoryName)), overcommit]),
         OpenAPIObject(
-            "File", "A file in a repository. `allocatedBytes`: less than `bytes` if the file has holes. `volume`: absent if unknown.",
+            "File",
+            "A file in a repository. `allocatedBytes`: less than `bytes` if the file has holes. `volume`: absent if unknown. "
+                + "`expectedMiB`: the size of the volume, if the file has another one. `note`: `own`, `other` or `none`. The pool changes and "
+                + "deletes only files with their `own` note. `format`: of a foreign disk image that is not raw.",
             [
                 Property("file", .text), Property("bytes", .integer), Property("allocatedBytes", .integer), Property("changedAt", .time),
-                .optional("volume", .form(.volumeName)),
+                .optional("volume", .form(.volumeName)), .optional("machines", .list(.form(.machineName))),
+                .optional("expectedMiB", .integer),
+                .optional("note", .text), .optional("format", .form(.imageFormat)),
             ]),
+        OpenAPIObject(
+            "DeletedVolume", "A volume in the bin. `entry`: the value of `restoreFrom` that brings it back.",
+            [
+                Property("entry", .text), Property("name", .form(.volumeName)), Property("kind", .form(.volumeKind)),
+                Property("repository", .form(.repositoryName)), Property("bytes", .integer), Property("allocatedBytes", .integer),
+                Property("deletedAt", .time),
+            ]),
+        OpenAPIObject("Bin", "The deleted volumes of a repository.", [Property("volumes", .list(.named("DeletedVolume")))]),
         OpenAPIObject("FileList", "The files of a repository.", [Property("files", .list(.named("File"))), next]),
         OpenAPIObject(
-            "AdoptRepository", "`dryRun`: only report, and change nothing. `group`: the group that shares the new objects.",
-            [.optional("dryRun", .boolean), group]),
+            "AdoptRepository",
+            "`dryRun`: only report, and change nothing. `group`: the group that shares the new objects. `file`: adopt only this file.",
+            [.optional("dryRun", .boolean), group, .optional("file", .form(.storedPath))]),
         OpenAPIObject(
             "Adoption",
-            "The content of an Oracle VM 2.x repository. `remaining`: the number of new objects that are left for further requests.",
+            "The content of a repository. `remaining`: the number of new objects that are left for further requests.",
             [Property("objects", .list(.named("AdoptedObject"))), Property("remaining", .integer)]),
         OpenAPIObject(
             "AdoptedObject",
-            "An object in an Oracle VM 2.x repository. `source`: its file or folder. `notes`: why the object is left out, or advice. "
+            "An object in a repository. `source`: its file or folder. `notes`: why the object is left out, or advice. "
                 + "`task`: the task that checks its files.",
             [
                 Property("kind", .form(.adoptedKind)), Property("source", .text), .optional("name", .form(.machineName)),
@@ -60,7 +79,7 @@ extension OpenAPIDocument {
         OpenAPIObject(
             "Volume",
             "A disk, an ISO file or another file. `path`: as in a vm.cfg. `uploadTo`: the address for the bytes of an expected upload. "
-                + "`approved`: whether all accounts may use it.",
+                + "`approved`: whether all accounts may use it. `madeWith`: it is deleted with the disks of this virtual machine.",
             [
                 Property("name", .form(.volumeName)), Property("id", .integer), Property("kind", .form(.volumeKind)),
                 Property("repository", .form(.repositoryName)), Property("path", .text), Property("sizeMiB", .integer),
@@ -68,14 +87,18 @@ extension OpenAPIDocument {
                 .optional("uploadTo", .text), .optional("sha256", .form(.digest)), Property("approved", .boolean),
                 .optional("owner", .form(.accountName)), group, Property("machines", .list(.form(.machineName))),
                 .optional("template", .form(.templateName)), .optional("contents", .named("PackageContents")),
+                .optional("madeWith", .form(.machineName)),
             ]),
         OpenAPIObject("VolumeList", "The volumes.", [Property("volumes", .list(.named("Volume"))), next]),
         OpenAPIObject(
             "PackageContents", "What an uploaded disk image or OVA file contains.",
             [Property("members", .list(.named("PackageMember"))), .optional("machine", .named("PackagedMachine"))]),
         OpenAPIObject(
-            "PackageMember", "A disk image in a package. `vpc` is VHD.",
-            [Property("name", .text), Property("format", .form(.imageFormat)), Property("sizeMiB", .integer)]),
+            "PackageMember", "A disk image in a package. `vpc` is VHD. `unrecognised`: raw data whose import needs `format`.",
+            [
+                Property("name", .text), Property("format", .form(.imageFormat)), Property("sizeMiB", .integer),
+                .optional("unrecognised", .boolean),
+            ]),
         OpenAPIObject(
             "PackagedMachine", "The virtual machine that an OVA file describes.",
             [
@@ -86,17 +109,20 @@ extension OpenAPIDocument {
             "CreateVolume",
             "A new volume. Its content comes from exactly one source. `sizeMiB`: an empty disk of this size. `copyOf`: a copy of this "
                 + "disk; `sizeMiB` can make the copy larger. `url`: a file that a server downloads. `upload`: a file that you send "
-                + "afterwards. `importFrom`: the disk image `member` of a package. Without `repository`, the pool chooses one.",
+                + "afterwards. `importFrom`: the disk image `member` of a package. `restoreFrom`: an entry of the bin of `repository`. "
+                + "Otherwise, without `repository`, the pool chooses one. `format`: accept data that the pool does not recognise.",
             [
                 Property("name", .form(.newVolumeName)), .optional("kind", .form(.newVolumeKind)), repository, .optional("sizeMiB", size),
                 .optional("copyOf", .form(.volumeName)), .optional("url", .form(.url)), .optional("sha256", .form(.digest)),
                 .optional("upload", .named("FileToUpload")), .optional("importFrom", .form(.volumeName)),
-                .optional("member", .form(.printable)), group,
+                .optional("member", .form(.printable)), .optional("restoreFrom", .form(.printable)), format, group,
             ]),
         OpenAPIObject(
             "FileToUpload", "The length of a file, and the SHA-256 that it must have.",
             [Property("bytes", .whole(1...PoolLimits.volumeMebibytes * 1_048_576)), .optional("sha256", .form(.digest))]),
-        OpenAPIObject("ChangeVolume", "Changes of a volume.", [.optional("sizeMiB", size), .optional("approved", .boolean)]),
+        OpenAPIObject(
+            "ChangeVolume", "Changes of a volume.",
+            [.optional("sizeMiB", size), .optional("approved", .boolean), .optional("name", .form(.newVolumeName)), group]),
         OpenAPIObject(
             "Upload", "How much of a file has arrived.",
             [Property("volume", .form(.volumeName)), Property("offset", .integer), Property("length", .integer)]),
@@ -122,7 +148,7 @@ extension OpenAPIDocument {
             [
                 Property("name", .form(.templateName)), .optional("description", .form(.description)),
                 .optional("fromMachine", .form(.machineName)), .optional("fromPackage", .form(.volumeName)),
-                .optional("domainType", .form(.packageType)), repository, group,
+                .optional("domainType", .form(.packageType)), format, repository, group,
             ]),
         OpenAPIObject("ChangeTemplate", "Whether all accounts may use the template.", [Property("approved", .boolean)]),
     ]

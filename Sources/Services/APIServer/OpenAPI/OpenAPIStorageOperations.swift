@@ -23,14 +23,19 @@ extension OpenAPIDocument {
             "POST", "/v1/repositories", "createRepository", "Adds a repository.", body: "CreateRepository", success: (201, "Repository")),
         .read("/v1/repositories/{name}", "showRepository", "Repository", "One repository, with its free space.", problems: [.notFound]),
         .write(
-            "PATCH", "/v1/repositories/{name}", "changeRepository", "Renames a repository.", body: "ChangeRepository",
+            "PATCH", "/v1/repositories/{name}", "changeRepository", "Renames a repository, or sets its overcommit limit.",
+            body: "ChangeRepository",
             success: (200, "Repository")),
         .deletion("/v1/repositories/{name}", "removeRepository", "Removes a repository from the pool. Its files stay."),
         .list(
             "/v1/repositories/{name}/files", "listFiles", "FileList", "The files of a repository, with the volumes that they belong to.",
             problems: [.notFound, .elsewhere, .notReady, .storageUnavailable]),
+        OpenAPIOperation(
+            method: "GET", path: "/v1/repositories/{name}/bin", identifier: "listBin", summary: "The deleted volumes of a repository.",
+            success: (200, "Bin"), problems: [.notFound, .forbidden, .elsewhere, .notReady, .storageUnavailable]),
+        .deletion("/v1/repositories/{name}/bin", "emptyBin", "Deletes the content of a repository's bin for good."),
         .write(
-            "POST", "/v1/repositories/{name}/adopt", "adoptRepository", "Takes over the content of an Oracle VM 2.x repository.",
+            "POST", "/v1/repositories/{name}/adopt", "adoptRepository", "Takes over the machines, templates and disks in a repository.",
             body: "AdoptRepository", success: (200, "Adoption"), problems: [.notFound, .elsewhere, .notReady, .storageUnavailable]),
     ]
 
@@ -43,7 +48,7 @@ extension OpenAPIDocument {
             ], hasHistory: true),
         .write(
             "POST", "/v1/volumes", "createVolume", "Creates a volume: empty, or from another volume, an upload or a download.",
-            body: "CreateVolume", success: (201, "Volume")),
+            body: "CreateVolume", success: (201, "Volume"), problems: [.notFound, .conflict, .elsewhere, .notReady, .storageUnavailable]),
         .read("/v1/volumes/{name}", "showVolume", "Volume", "One volume.", problems: [.notFound]),
         resize,
         .deletion("/v1/volumes/{name}", "deleteVolume", "Deletes a volume."),
@@ -52,7 +57,7 @@ extension OpenAPIDocument {
     private static var resize: OpenAPIOperation {
         var operation = OpenAPIOperation.write(
             "PATCH", "/v1/volumes/{name}", "changeVolume",
-            "Approves a volume, or makes it larger. A new size starts a task (202).", body: "ChangeVolume",
+            "Approves, renames or enlarges a volume, or gives it to a group. A new size starts a task (202).", body: "ChangeVolume",
             success: (200, "Volume"))
         operation.mayBeginTask = true
         return operation
@@ -97,7 +102,8 @@ extension OpenAPIDocument {
         "createRepository": """
         For managers. Send the `path` of a folder that exists, or the `thinPool` of LVM. A server with the role `utility` then writes an \
         identity to the storage: `task` is the task for this. If the storage already has an identity, the repository uses it. Storage is \
-        shared if several servers see the same identity at the same path.
+        shared if several servers see the same identity at the same path. A repository of another pool needs `takeOver`, and that pool \
+            then loses it.
         """,
         "showRepository": "Includes the servers that see the repository. If they report different free space, the smallest value is shown.",
         "changeRepository": "For managers. The paths of the disks do not change.",
@@ -109,26 +115,31 @@ extension OpenAPIDocument {
         pool never deletes them. A server that does not see the repository answers 307 with the address of a server that does.
         """,
         "adoptRepository": """
-        For administrators. `running_pool` and `publish_pool` become virtual machines, `seed_pool` templates, `iso_pool` ISO files, and \
+        For administrators. Finds the objects that any pool has made or adopted here, also this one. Of Oracle VM 2.x, \
+            `running_pool` and `publish_pool` become virtual machines, `seed_pool` templates, `iso_pool` ISO files, and \
         `sharedDisk` disks. The files stay where they are, and UUIDs and MAC addresses stay the same. One request takes a few seconds and \
         may not adopt all objects: repeat it until `remaining` is 0. Nothing is adopted twice. A server that does not see the repository \
         answers 307 with the address of a server that does.
         """,
+        "listBin": "For accounts that see the whole pool. The newest first. A server that does not see the repository answers 307.",
+        "emptyBin": "For managers. The pool does this by itself when 95 % of the space are used. Foreign files in the bin stay.",
         "listVolumes": "Ordered by name. You see your own volumes, those of your groups, and approved ones.",
         "createVolume": """
-        Send exactly one of `sizeMiB`, `copyOf`, `url`, `upload` and `importFrom`. A server with the role `utility` creates the content: \
+        Send exactly one of `sizeMiB`, `copyOf`, `url`, `upload`, `importFrom` and `restoreFrom` (for managers). A server with the \
+            role `utility` creates the content: \
         `task` is the task for this. For an `upload`, send the file with the protocol tus 1.0 to the address in `Location`. `uploadTo` of \
         the volume has the same address. Only managers may let a server download from a `url`. Uploads of managers are approved at once.
         """,
         "showVolume": "Includes the virtual machines that use the volume.",
         "changeVolume": """
-        A disk can grow while its virtual machine runs, and never shrinks. Only managers approve ISO files and packages. If you send both \
-        values, the approval changes first, and stays even if the new size is refused.
+        A disk can grow while its virtual machine runs, and never shrinks. Only managers approve ISO files and packages. The values \
+            change in this order: `approved`, `group`, `name`, `sizeMiB`. A change stays even if a later one is refused. A renamed volume \
+            keeps its path.
         """,
         "deleteVolume": "Refused while a virtual machine or a template uses the volume. The files stay in the repository's bin for a day.",
         "showUpload": """
         `id` is the task of the volume. A tus client sends HEAD, and gets the numbers in the header fields `Upload-Offset` and \
-        `Upload-Length`. If another server receives the file, the answer is 307 with its address. 410: the upload has ended.
+        `Upload-Length`. If another server receives the file, the answer is 307 with its address. 410: the upload has failed.
         """,
         "receiveUpload": """
         The body has the bytes of the file from `Upload-Offset` on, in any length. After an interruption, ask with HEAD how much has \

@@ -6,9 +6,11 @@ import PoolStateMachine
 extension PoolDiff {
     /// The fields that servers report, or that are derived from other objects.
     private static let foreignRepositoryFields: Set = [
-        "id", "status", "task", "capacityMiB", "freeMiB", "canClone", "servers", "volumeCount",
+        "id", "status", "task", "capacityMiB", "freeMiB", "canClone", "servers", "volumeCount", "allocatedMiB", "binMiB",
     ]
-    private static let foreignVolumeFields: Set = ["id", "task", "uploadTo", "machines", "template", "repository", "path", "contents"]
+    private static let foreignVolumeFields: Set = [
+        "id", "task", "uploadTo", "machines", "template", "repository", "path", "contents", "madeWith",
+    ]
     private static let foreignTemplateFields: Set = ["id", "task", "status", "cause", "disks"]
 
     mutating func compareStorage() throws(APIRefusal) {

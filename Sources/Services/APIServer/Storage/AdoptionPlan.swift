@@ -4,7 +4,7 @@ import PoolModel
 import PoolStateMachine
 import VMConfigFile
 
-/// The kind of an object in an Oracle VM 2.x repository, as the query port shows it.
+/// The kind of an object in a repository, as the query port shows it.
 enum AdoptedKindWord: String, CaseIterable {
     case machine = "vm"
     case template, iso, disk, file
@@ -16,13 +16,14 @@ enum AdoptionStatusWord: String, CaseIterable {
     case leftOut = "left-out"
 }
 
-/// The content of an Oracle VM 2.x repository, with the command that adopts each new object.
+/// The content of a repository of a pool or of Oracle VM 2.x, with the command that adopts each new object.
 struct AdoptionPlan: Sendable {
     /// The new object of a step. Its files stay where they are.
     enum Wish: Sendable {
         case volume(OracleRepository.Volume, VolumeKind)
         case template(OracleRepository.Machine)
         case machine(OracleRepository.Machine)
+        case described(DescribedObject)
     }
 
     struct Step: Sendable {
@@ -32,16 +33,43 @@ struct AdoptionPlan: Sendable {
     }
 
     private(set) var steps: [Step] = []
-    private let repository: RepositoryID
+    private let repository: Repository
     private let group: GroupReference?
 
-    /// - Parameter texts: the vm.cfg files of the repository, by their paths.
-    init(_ survey: RepositorySurvey, _ texts: [String: String], of repository: Repository, for group: GroupReference?, _ state: PoolView) {
-        self.repository = repository.id
+    init(of repository: Repository, for group: GroupReference?) {
+        self.repository = repository
         self.group = group
+    }
+
+    /// Adds one file, whoever has made it.
+    mutating func add(_ path: String, _ survey: RepositorySurvey, _ state: PoolView) {
+        guard let file = survey.files.first(where: { $0.file == path || repository.place.path(of: $0.file) == path }) else {
+            return leaveOut(path, "The repository has no such regular file. `ovm storage check \(repository.name) --all` lists its files.")
+        }
+        if let format = file.format {
+            return leaveOut(
+                path, "The file has the format \(format.rawValue), but the pool's disks are raw. Convert it with `ovm disk import`.")
+        }
+        guard !leaveOutIfBlocked(file, state) else { return }
+        let isImage = file.file.lowercased().hasSuffix(".iso")
+        var present = OracleRepository.Present(of: repository, state)
+        add(present.volume(.init(path: file.file, bytes: file.bytes)), isImage ? .iso : .disk, isImage ? .iso : .disk)
+    }
+
+    /// Adds everything that a pool or Oracle VM has made.
+    ///
+    /// - Parameter texts: the files of Oracle VM, by their paths.
+    mutating func add(_ survey: RepositorySurvey, _ texts: [String: String], _ descriptions: [String: String], _ state: PoolView) {
+        for file in survey.files where file.label != nil { leaveOutIfBlocked(file, state) }
+        // A description is newer than the vm.cfg that Oracle VM has left.
+        var present = OracleRepository.Present(of: repository, state)
+        for object in DescribedObject.all(in: repository, survey.files, descriptions, for: group, state, &present) {
+            add(object.word, object.source, object.name, .described(object))
+        }
+        let described = steps.count
         let found = OracleRepository(
             files: survey.files.map { .init(path: $0.file, bytes: $0.bytes) }, configurations: texts, location: repository.place.location,
-            identity: repository.place.identity.description, present: .init(of: repository, state))
+            identity: repository.place.identity.description, present: present)
         for image in found.images { add(image, .iso, .iso) }
         for disk in found.sharedDisks { add(disk, .disk, .disk) }
         for template in found.templates { add(template, .template, .template(template)) }
@@ -50,6 +78,8 @@ struct AdoptionPlan: Sendable {
             // The pool may have lost a disk of a machine that it has, for example because its file was missing for a while.
             if machine.isPresent { for disk in machine.disks where !disk.isPresent { add(disk, .disk, .disk) } }
         }
+        let new = Set(steps[..<described].map { [$0.document.kind, $0.document.name] })
+        steps.removeAll { $0.wish == nil && new.contains([$0.document.kind, $0.document.name]) }
         explain(found.problems)
         for file in survey.unusable where OracleRepository.contains(file.path) {
             leaveOut(file.path, "\(file.path) cannot be adopted. \(Self.explanation(of: file.fault))")
@@ -58,6 +88,21 @@ struct AdoptionPlan: Sendable {
             let advice = "Move some files to another repository, then try again."
             leaveOut("/", "The repository has too many files, so ovm did not examine all of them. \(advice)")
         }
+    }
+
+    /// Leaves out a file if somebody has tried to make a volume with its path.
+    @discardableResult
+    private mutating func leaveOutIfBlocked(_ file: StoredFile, _ state: PoolView) -> Bool {
+        guard let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)), !volume.wasReady, volume.state.job == nil
+        else { return false }
+        let machine = volume.madeWith.flatMap { state.machine($0) }
+        let command =
+            machine.map { "vm rm \($0.name) --disks" } ?? state.template(having: volume).map { "template rm \($0.name)" }
+            ?? "disk rm \(volume.name)"
+        leaveOut(
+            file.file,
+            "The failed \(volume.nounAndName) has the path of \(file.file). Run `ovm \(command)`, which keeps the file. Then adopt again.")
+        return true
     }
 
     private static func explanation(of fault: UnusableFile.Fault) -> String {
@@ -127,6 +172,7 @@ struct AdoptionPlan: Sendable {
     /// Returns the command for a new object.
     func command(for wish: Wish, _ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
         switch wish {
+        case .described(let object): return try object.command(review)
         case .volume(let volume, let kind): return .createVolume(try definition(of: volume, kind))
         case .template(let template):
             // As in every template, the identity of the original and its media are left out.
@@ -159,11 +205,9 @@ struct AdoptionPlan: Sendable {
     }
 
     private func definition(of volume: OracleRepository.Volume, _ kind: VolumeKind) throws(APIRefusal) -> VolumeDefinition {
-        guard let name = VolumeName(volume.name) else {
-            throw .badValue("name", volume.name, expected: "1 to 100 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
-        }
-        return VolumeDefinition(
-            name: name, kind: kind, repository: .numbered(repository), origin: .adopted(file: volume.file.path), group: group)
+        VolumeDefinition(
+            name: try VolumeReading.name(volume.name), kind: kind, repository: .numbered(repository.id),
+            origin: .adopted(file: volume.file.path), group: group)
     }
 }
 

@@ -57,11 +57,12 @@ struct MachineDraft: Sendable {
     }
 
     /// Adds a template's disk for each disk image of a package.
-    mutating func importDisks(of package: Volume) throws(APIRefusal) {
+    mutating func importDisks(of package: Volume, isRaw: Bool) throws(APIRefusal) {
         let members = package.contents?.members ?? []
         guard !members.isEmpty else { throw VolumeReading.withoutImages(package) }
         let size = members.reduce(Mebibytes.zero) { $0 + $1.size }
         for member in members {
+            try VolumeReading.check(member, isRaw: isRaw)
             let origin = VolumeOrigin.imported(from: .numbered(package.id), member: member.name)
             try attach(try add(.templateDisk, origin, in: try place(for: size)))
         }
@@ -161,7 +162,9 @@ struct MachineDraft: Sendable {
         _ kind: VolumeKind, _ origin: VolumeOrigin, in place: RepositoryReference, named word: String? = nil
     ) throws(APIRefusal) -> String {
         let repository = try state.repository(at: place)
-        let name = try names.next(word ?? (kind == .templateDisk ? "template" : "disk"), besides: volumes.map(\.name), state)
+        let name = try names.next(word ?? (kind == .templateDisk ? "template" : "disk"), besides: volumes.map(\.name), state) {
+            repository.place.path(of: kind.file(named: $0, in: repository.place.kind))
+        }
         volumes.append(VolumeDefinition(name: name, kind: kind, repository: .numbered(repository.id), origin: origin, group: group))
         home = home ?? repository.id
         return repository.place.path(of: kind.file(named: name, in: repository.place.kind))
@@ -189,11 +192,12 @@ enum NewDisk: Hashable, Sendable {
 private struct VolumeNames: Sendable {
     let beginning: String
 
-    /// Returns a free name. Disks of a deleted machine with the same name may still exist.
-    func next(_ word: String, besides taken: [VolumeName], _ state: PoolView) throws(APIRefusal) -> VolumeName {
+    /// Returns a free name. Disks of a deleted machine with the same name may still exist, and a renamed disk keeps its file.
+    func next(_ word: String, besides taken: [VolumeName], _ state: PoolView, path: (VolumeName) -> String) throws(APIRefusal) -> VolumeName
+    {
         for number in 1...APILimits.volumeNumbers {
             guard let name = VolumeName("\(beginning)-\(word)\(number)") else { break }
-            if !taken.contains(name), !state.isTaken(name) { return name }
+            if !taken.contains(name), !state.isTaken(name), !state.isTaken(path: path(name)) { return name }
         }
         throw APIRefusal(
             .conflict,

@@ -1,5 +1,6 @@
-import AgentCore
 import AgentPorts
+import AgentCore
+
 import APIDocuments
 import PoolModel
 import PoolStateMachine
@@ -35,9 +36,14 @@ extension PoolAPI {
             }
         let definition = RepositoryDefinition(
             name: name, place: RepositoryPlace(kind: kind, location: location, identity: MachineReading.randomIdentifier()),
-            server: try wanted.server.map { (name) throws(APIRefusal) in try Self.server(named: name) })
+            server: try wanted.server.map { (name) throws(APIRefusal) in try Self.server(named: name) }, takesOver: wanted.takeOver ?? false
+        )
         let written = try await write(.addRepository(definition), for: request, body: body)
-        let made = try await lookAfter(written, Self.repository(name.text))
+        let made = try await lookAfter(written) { state, context throws(APIRefusal) in
+            var repository = try Self.repository(name.text)(state, context)
+            if case .task(let task) = written.result, state.task(task)?.state != .done { repository.task = task.number }
+            return repository
+        }
         return reply(
             made.document, made, status: 201, headers: [APIReply.Header("Location", "/v1/repositories/\(PercentText.encode(name.text))")])
     }
@@ -45,10 +51,18 @@ extension PoolAPI {
     func changeRepository(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(ChangeRepositoryRequest.self, from: body)
-        let name = try Self.newRepositoryName(wanted.name)
+        let name = try wanted.name.map { (text) throws(APIRefusal) in try Self.newRepositoryName(text) }
         let reference = try Self.repository(named: request.parameter("name"))
-        let written = try await write(.repository(reference, .rename(name)), for: request, body: body)
-        let read = try await lookAfter(written, Self.repository(name.text))
+        if let percent = wanted.overcommitPercent { try Self.check(percent, "overcommit limit", PoolLimits.overcommitPercents, unit: "%") }
+        let changes = [wanted.overcommitPercent.map { RepositoryRequest.overcommit(percent: $0) }, name.map { .rename($0) }].compactMap {
+            $0
+        }
+        var written: Written?
+        for (number, change) in changes.enumerated() {
+            written = try await write(.repository(reference, change), for: request.part(number), body: body)
+        }
+        guard let written else { return try await showRepository(request) }
+        let read = try await lookAfter(written, Self.repository(name?.text ?? request.parameter("name")))
         return reply(read.document, read)
     }
 
@@ -66,33 +80,6 @@ extension PoolAPI {
     static func repository(named text: String) throws(APIRefusal) -> RepositoryReference {
         guard let name = RepositoryName(text) else { throw .notFound("repository", text, list: "GET /v1/repositories") }
         return .named(name)
-    }
-
-    // MARK: Files
-
-    /// Lists the files of a repository. Only a server that sees the repository can do that, and all others name it.
-    func listFiles(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
-        let page = try ListPage(request, most: APILimits.filesOfRepository) { StoredPath($0) }
-        let consistency = try Self.consistency(of: request)
-        let name = request.parameter("name")
-        let read = try await look(request, consistency) { state, context throws(APIRefusal) in
-            let repository = try state.repository(atPath: name)
-            try Self.requireSight(of: repository, for: request, state, context)
-            return (state, repository)
-        }
-        let (state, repository) = read.document
-        let files: [StoredFile]
-        do throws(VolumeError) { files = try await volumes.files(in: repository.place) } catch { throw APIRefusal(error) }
-        let names = Dictionary(state.volumes(of: repository.id).map { ($0.file, $0.name.text) }) { first, _ in first }
-        // A file that the pool does not know can belong to anybody.
-        let seen = state.isComplete ? files : files.filter { names[$0.file] != nil }
-        let (shown, next) = page.cut(seen) { StoredPath(text: $0.file) }
-        let documents = shown.map { file in
-            StoredFileDocument(
-                file: file.file, bytes: file.bytes, allocatedBytes: file.allocatedBytes, changedAt: APITime(file.changed),
-                volume: names[file.file])
-        }
-        return reply(StoredFileListDocument(files: documents, next: next?.text), read, consistency)
     }
 
     /// Refuses a request if this server does not see the repository. The refusal has the address of one that does.
@@ -115,19 +102,4 @@ extension PoolAPI {
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
         return refusal
     }
-}
-
-/// The path of a file within a repository, as the key of a list.
-private struct StoredPath: Comparable, Sendable {
-    let text: String
-
-    init(text: String) { self.text = text }
-
-    /// Nil for an empty text.
-    init?(_ text: String) {
-        guard !text.isEmpty else { return nil }
-        self.text = text
-    }
-
-    static func < (left: StoredPath, right: StoredPath) -> Bool { left.text.utf8.lexicographicallyPrecedes(right.text.utf8) }
 }

@@ -1,7 +1,7 @@
 import APIDocuments
 
 extension PoolAPI {
-    static let storageRoutes = repositoryRoutes + volumeRoutes + templateRoutes
+    static let storageRoutes = repositoryRoutes + volumeRoutes + templateRoutes + RepositoryFilesDesk.routes
 
     private static let repositoryRoutes = [
         Route("GET", "/v1/repositories", "listRepositories", query: list + ["at"]) { service, request throws(APIRefusal) in
@@ -20,10 +20,10 @@ extension PoolAPI {
             try await service.removeRepository(request)
         },
         Route("GET", "/v1/repositories/{name}/files", "listFiles", query: list) { service, request throws(APIRefusal) in
-            try await service.listFiles(request)
+            try await RepositoryFilesDesk(api: service).listFiles(request)
         },
         Route("POST", "/v1/repositories/{name}/adopt", "adoptRepository") { service, request throws(APIRefusal) in
-            try await service.adoptRepository(request)
+            try await AdoptionDesk(api: service).adopt(request)
         },
     ]
 

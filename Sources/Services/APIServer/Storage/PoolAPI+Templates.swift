@@ -33,7 +33,11 @@ extension PoolAPI {
             name: name, description: wanted.description ?? "", configuration: draft.text, requirements: read.requirements,
             volumes: draft.volumes, group: draft.group, hostSettings: review.hostSettings(of: read.configuration))
         let written = try await write(.createTemplate(definition), for: request, body: body)
-        let made = try await lookAfter(written, Self.template(name.text))
+        let made = try await lookAfter(written) { state, context throws(APIRefusal) in
+            var template = try Self.template(name.text)(state, context)
+            template.task = template.task ?? state.unsuccessfulTask(of: written)
+            return template
+        }
         return reply(
             made.document, made, status: 201, headers: [APIReply.Header("Location", "/v1/templates/\(PercentText.encode(name.text))")])
     }
@@ -47,6 +51,7 @@ extension PoolAPI {
         switch (wanted.fromMachine, wanted.fromPackage) {
         case (let machine?, nil):
             if wanted.domainType != nil { throw .stray("domainType", with: "`fromPackage`") }
+            if wanted.format != nil { throw .stray("format", with: "`fromPackage`") }
             return try await look(request, .linearizable) { state, _ throws(APIRefusal) in
                 let settings = try Self.presentSettings(of: try state.machine(atPath: machine))
                 var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
@@ -56,12 +61,12 @@ extension PoolAPI {
                 return draft
             }.document
         case (nil, let package?):
-            let type = try Self.domainType(wanted.domainType)
+            let (type, isRaw) = (try Self.domainType(wanted.domainType), try VolumeReading.isRaw(wanted.format))
             return try await look(request, .linearizable) { state, _ throws(APIRefusal) in
                 let package = try state.volume(atPath: package, noun: "uploaded file")
                 let settings = DomainSettings.packaged(package.contents?.machine, named: name.text, type, bridge: state.commonBridge)
                 var draft = MachineDraft(settings, volumesNamed: name.text, in: repository, for: group, state)
-                try draft.importDisks(of: package)
+                try draft.importDisks(of: package, isRaw: isRaw)
                 return draft
             }.document
         default:

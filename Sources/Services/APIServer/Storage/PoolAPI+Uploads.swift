@@ -79,9 +79,15 @@ extension PoolAPI {
     /// Finds the upload of a request, and the number of its bytes that have arrived.
     ///
     /// - Throws: a refusal with the address of the right server, if another one receives it.
-    private func expectedUpload(_ request: APIRequest) async throws(APIRefusal) -> (ExpectedUpload, Reading<ExpectedUpload>) {
+    private func expectedUpload(_ request: APIRequest, looks: Int = APILimits.uploadLooks) async throws(APIRefusal) -> (
+        ExpectedUpload, Reading<ExpectedUpload>
+    ) {
         let id = request.parameter("id")
         let read = try await look(request, .linearizable) { state, context throws(APIRefusal) in
+            // A tus client asks once more after the last byte.
+            if let (task, volume) = try state.completeUpload(atPath: id) {
+                return ExpectedUpload(job: task, volume: volume.name, length: volume.uploadBytes, offset: volume.uploadBytes)
+            }
             let (job, volume, length) = try state.upload(atPath: id)
             guard request.usable.sees(owner: volume.owner, group: volume.group) else {
                 throw APIRefusal(
@@ -94,18 +100,19 @@ extension PoolAPI {
             return ExpectedUpload(job: job.id, volume: volume.name, length: length, offset: 0)
         }
         var upload = read.document
-        upload.offset = try await received(for: upload.job)
-        return (upload, read)
+        guard upload.offset < upload.length else { return (upload, read) }
+        if let offset = await volumes.received(for: upload.job) {
+            upload.offset = offset
+            return (upload, read)
+        }
+        // The agent may have learned of a new upload only milliseconds ago, or may be reporting its end.
+        do { try await Task.sleep(for: APILimits.uploadPause) } catch { throw Self.uploadNotReady }
+        guard looks > 1 else { throw Self.uploadNotReady }
+        return try await expectedUpload(request, looks: looks - 1)
     }
 
-    /// Returns the number of bytes that have arrived. The agent may have learned of a new upload only milliseconds ago, so this waits until
-    /// it is prepared.
-    private func received(for job: TaskID) async throws(APIRefusal) -> Int64 {
-        for _ in 0..<APILimits.uploadLooks {
-            if let offset = await volumes.received(for: job) { return offset }
-            do { try await Task.sleep(for: APILimits.uploadPause) } catch { break }
-        }
-        throw Self.uploadNotReady("This server is not ready to receive the upload yet.", cure: "Try again.")
+    private static var uploadNotReady: APIRefusal {
+        uploadNotReady("This server is not ready to receive the upload yet.", cure: "Try again.")
     }
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
@@ -149,6 +156,15 @@ extension PoolAPI {
 }
 
 extension PoolView {
+    /// Nil unless the path names an upload that has succeeded.
+    fileprivate func completeUpload(atPath text: String) throws(APIRefusal) -> (TaskID, Volume)? {
+        let task = try task(atPath: text)
+        guard task.state == .done, task.kind == .createVolume, case .volume(let id) = task.subject, let volume = volume(id),
+            volume.uploadBytes > 0
+        else { return nil }
+        return (task.id, volume)
+    }
+
     /// Finds the upload that a path names by its task.
     fileprivate func upload(atPath text: String) throws(APIRefusal) -> (StorageJob, Volume, length: Int64) {
         let task = try task(atPath: text)

@@ -30,35 +30,37 @@ extension PoolAPI {
         }
     }
 
-    private static func volume(_ name: String) -> View<VolumeDocument> {
-        { state, _ throws(APIRefusal) in VolumeDocument(try state.volume(atPath: name), state) }
+    private static func volume(_ name: String, after written: Written? = nil) -> View<VolumeDocument> {
+        { state, _ throws(APIRefusal) in
+            var volume = VolumeDocument(try state.volume(atPath: name), state)
+            volume.task = volume.task ?? written.flatMap(state.unsuccessfulTask)
+            return volume
+        }
     }
 
     func createVolume(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(CreateVolumeRequest.self, from: body)
-        let read = try VolumeReading(wanted)
+        let read = try VolumeReading(wanted, restoring: try await RepositoryFilesDesk(api: self).restoredSize(of: wanted, request))
         let definition = try await look(request, .linearizable) { state, _ throws(APIRefusal) in try read.definition(in: state) }.document
         let written = try await write(.createVolume(definition), for: request, body: body)
-        let made = try await lookAfter(written, Self.volume(definition.name.text))
+        let made = try await lookAfter(written, Self.volume(definition.name.text, after: written))
         var location = "/v1/volumes/\(PercentText.encode(definition.name.text))"
         if wanted.upload != nil, let task = made.document.task { location = made.document.uploadTo ?? "/v1/uploads/\(task)" }
         return reply(made.document, made, status: 201, headers: [APIReply.Header("Location", location)])
     }
 
-    /// Changes the approval, and then the size, each with a command of its own.
+    /// Makes each change with a command of its own.
     func changeVolume(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let wanted = try RequestDocumentReading.read(ChangeVolumeRequest.self, from: body)
-        let name = request.parameter("name")
-        let reference = try Self.volume(named: name)
-        var changes: [VolumeRequest] = []
-        if let isApproved = wanted.approved { changes.append(.approve(isApproved)) }
-        if let size = wanted.sizeMiB { changes.append(.resize(try Self.volumeSize(size))) }
+        var name = request.parameter("name")
+        let changes = try wanted.changes()
         var newest: (read: Reading<VolumeDocument>, result: CommandResult)?
         for (number, change) in changes.enumerated() {
-            let written = try await write(.volume(reference, change), for: request.part(number), body: body)
-            newest = (try await lookAfter(written, Self.volume(name)), written.result)
+            let written = try await write(.volume(try Self.volume(named: name), change), for: request.part(number), body: body)
+            if case .rename(let new) = change { name = new.text }
+            newest = (try await lookAfter(written, Self.volume(name, after: written)), written.result)
         }
         guard let newest else { return try await answer(request, Self.volume(name)) }
         guard case .task(let task) = newest.result else { return reply(newest.read.document, newest.read) }
@@ -89,6 +91,18 @@ extension PoolAPI {
     }
 }
 
+extension ChangeVolumeRequest {
+    /// The new size comes last, because it begins a task.
+    fileprivate func changes() throws(APIRefusal) -> [VolumeRequest] {
+        var changes: [VolumeRequest] = []
+        if let approved { changes.append(.approve(approved)) }
+        if let group { changes.append(.assign(try PoolAPI.group(named: group))) }
+        if let name { changes.append(.rename(try VolumeReading.name(name))) }
+        if let sizeMiB { changes.append(.resize(try PoolAPI.volumeSize(sizeMiB))) }
+        return changes
+    }
+}
+
 extension APIRefusal {
     /// The refusal for a value that would be ignored.
     static func stray(_ name: String, with other: String, cure: String? = nil) -> APIRefusal {
@@ -105,6 +119,7 @@ struct VolumeReading: Hashable, Sendable {
     private let repository: RepositoryReference?
     private let group: GroupReference?
     private let origin: Origin
+    private let isRaw: Bool
 
     /// The origin of the content, as far as the request alone says it.
     private enum Origin: Hashable {
@@ -117,24 +132,49 @@ struct VolumeReading: Hashable, Sendable {
     /// The kinds that a client can create. The disks of a template are made together with it.
     static let kinds: [VolumeKind] = [.disk, .iso, .package]
 
-    init(_ wanted: CreateVolumeRequest) throws(APIRefusal) {
-        guard let name = VolumeName(wanted.name) else {
-            throw .badValue("name", wanted.name, expected: "1 to 100 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
-        }
-        self.name = name
+    /// - Parameter restored: the size of the entry in `restoreFrom`.
+    init(_ wanted: CreateVolumeRequest, restoring restored: Mebibytes?) throws(APIRefusal) {
+        name = try Self.name(wanted.name)
+        isRaw = try Self.isRaw(wanted.format)
         kind = try PoolAPI.volumeKind(wanted.kind ?? VolumeKind.disk.rawValue, among: Self.kinds)
         repository = try wanted.repository.map { (name) throws(APIRefusal) in try PoolAPI.repository(named: name) }
         group = try wanted.group.map { (name) throws(APIRefusal) in try PoolAPI.group(named: name) }
-        origin = try Self.origin(wanted)
+        origin = try Self.origin(wanted, restored ?? .zero)
     }
 
-    private static func origin(_ wanted: CreateVolumeRequest) throws(APIRefusal) -> Origin {
+    static func name(_ text: String) throws(APIRefusal) -> VolumeName {
+        guard let name = VolumeName(text) else {
+            throw .badValue("name", text, expected: "1 to 100 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
+        }
+        return name
+    }
+
+    static func isRaw(_ format: String?) throws(APIRefusal) -> Bool {
+        guard let format, format != "raw" else { return format != nil }
+        throw .badField("format", format, expected: "raw. The pool recognises the other formats itself")
+    }
+
+    /// Refuses data that nobody has recognised, and an image that was called raw but is not.
+    static func check(_ member: PackageMember, isRaw: Bool) throws(APIRefusal) {
+        let name = APIRefusal.shown(member.name)
+        if isRaw, member.format != .raw {
+            throw APIRefusal(
+                .conflict, cause: "\(name) is not raw data. It has the format \(member.format.rawValue).", cure: "Omit `--format`.")
+        }
+        guard member.isUnrecognised, !isRaw else { return }
+        throw APIRefusal(
+            .conflict, cause: "\(name) is no known disk image, and has no known and complete partition table or file system.",
+            cure: "Check that you have the right file, and all of it. To use it as it is, add `--format raw` (in the API, `format`).")
+    }
+
+    private static func origin(_ wanted: CreateVolumeRequest, _ restored: Mebibytes) throws(APIRefusal) -> Origin {
         let size = try wanted.sizeMiB.map { (count) throws(APIRefusal) in try PoolAPI.volumeSize(count) }
         let origins: [Origin?] = [
             size.flatMap { wanted.copyOf == nil ? .known(.empty($0)) : nil }, wanted.copyOf.map { .copy(of: $0, size: size) },
             try wanted.url.map { (url) throws(APIRefusal) in .known(.download(url: url, try digest(wanted.sha256))) },
             try wanted.upload.map { (file) throws(APIRefusal) in .known(try upload(file)) },
             wanted.importFrom.map { .imported(from: $0, member: wanted.member) },
+            wanted.restoreFrom.map { .known(.restored(entry: $0, size: restored)) },
         ]
         // A checksum that nobody checks would be worse than none.
         if wanted.sha256 != nil, wanted.url == nil {
@@ -142,11 +182,17 @@ struct VolumeReading: Hashable, Sendable {
                 "sha256", with: "`url`", cure: wanted.upload == nil ? nil : "For an upload, use the field `upload.sha256` instead.")
         }
         if wanted.member != nil, wanted.importFrom == nil { throw .stray("member", with: "`importFrom`") }
+        if wanted.restoreFrom != nil, wanted.repository == nil {
+            throw .stray("restoreFrom", with: "`repository`", cure: "Add `repository`.")
+        }
+        if wanted.format != nil, wanted.upload == nil, wanted.url ?? wanted.importFrom == nil {
+            throw .stray("format", with: "`upload`, `url` or `importFrom`")
+        }
         let given = origins.compactMap { $0 }
         guard given.count == 1, let origin = given.first else {
             throw APIRefusal(
                 .badRequest, cause: "The request has \(given.isEmpty ? "no source" : "several sources") for the volume.",
-                cure: "Send exactly one of `sizeMiB`, `copyOf`, `url`, `upload` or `importFrom`.")
+                cure: "Send exactly one of `sizeMiB`, `copyOf`, `url`, `upload`, `importFrom` or `restoreFrom`.")
         }
         return origin
     }
@@ -182,12 +228,15 @@ struct VolumeReading: Hashable, Sendable {
         case .imported(let name, let member):
             let package = try state.volume(atPath: name, noun: "uploaded file")
             let image = try Self.member(member, of: package)
+            try Self.check(image, isRaw: isRaw)
             (origin, size) = (.imported(from: .numbered(package.id), member: image.name), image.size)
         }
         let known = repository ?? home.map { .numbered($0) }
         let place: RepositoryReference
         if let known { place = known } else { place = .numbered(try state.repository(for: size).id) }
-        return VolumeDefinition(name: name, kind: kind, repository: place, origin: origin, group: group)
+        var definition = VolumeDefinition(name: name, kind: kind, repository: place, origin: origin, group: group)
+        definition.isRaw = isRaw
+        return definition
     }
 
     private static func member(_ name: String?, of package: Volume) throws(APIRefusal) -> PackageMember {
@@ -197,7 +246,8 @@ struct VolumeReading: Hashable, Sendable {
         guard !members.isEmpty else { throw withoutImages(package) }
         let names = members.prefix(8).map { APIRefusal.shown($0.name) }.joined(separator: ", ")
         throw APIRefusal(
-            .badRequest, cause: "\"\(package.name)\" contains several disk images: \(names).",
+            .badRequest,
+            cause: "\"\(package.name)\" \(name == nil ? "contains several disk images" : "has no such disk image. It contains"): \(names).",
             cure: "Choose one with `--member` (in the API, the field `member`).")
     }
 

@@ -16,7 +16,10 @@ extension PoolView {
             return left.repository.name < right.repository.name
         }
         let roomiest = candidates.max { $0.space.available < $1.space.available }
-        guard let chosen = candidates.first(where: { $0.space.available >= size }) ?? roomiest else {
+        guard
+            let chosen = candidates.first(where: { $0.space.available >= size && $0.space.unallocated >= size })
+                ?? candidates.first(where: { $0.space.available > .zero && $0.space.unallocated >= size }) ?? roomiest
+        else {
             throw repositories.isEmpty
                 ? APIRefusal(
                     .conflict, cause: "The pool has no storage yet.",

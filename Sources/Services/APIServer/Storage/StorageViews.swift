@@ -35,6 +35,7 @@ extension RepositoryDocument {
             task: repository.job?.number, capacityMiB: space?.capacity.count, freeMiB: space?.free.count, canClone: space?.canClone,
             servers: state.servers(seeing: repository).map(\.name).sorted().map(\.text), volumeCount: state.volumes(of: repository.id).count
         )
+        (allocatedMiB, overcommitPercent, binMiB) = (space?.allocated.count, repository.overcommitPercent, space?.binned.count)
     }
 }
 
@@ -49,6 +50,7 @@ extension VolumeDocument {
             owner: volume.owner.flatMap { state.ownerName($0) }, group: volume.group.flatMap { state.groups[$0]?.name.text },
             machines: state.machines(having: volume).map(\.name).sorted().map(\.text), template: state.template(having: volume)?.name.text,
             contents: volume.contents.map { PackageContentsDocument($0) })
+        madeWith = volume.madeWith.flatMap { state.machine($0)?.name.text }
     }
 }
 
@@ -56,7 +58,9 @@ extension PackageContentsDocument {
     fileprivate init(_ contents: PackageContents) {
         self.init(
             members: contents.members.map {
-                PackageMemberDocument(name: $0.name, format: $0.format.rawValue, sizeMiB: $0.size.count)
+                var member = PackageMemberDocument(name: $0.name, format: $0.format.rawValue, sizeMiB: $0.size.count)
+                member.unrecognised = $0.isUnrecognised ? true : nil
+                return member
             },
             machine: contents.machine.map {
                 PackagedMachineDocument(
@@ -84,6 +88,11 @@ extension TemplateDocument {
 extension PoolView {
     /// The path under which servers open a volume.
     func path(of volume: Volume) -> String { repository(volume.repository)?.place.path(of: volume.file) ?? volume.file }
+
+    /// The task of a write, if it has failed or was cancelled before the answer. A client that waits must still learn of that.
+    func unsuccessfulTask(of written: PoolAPI.Written) -> UInt64? {
+        task(TaskID(written.index.number)).flatMap { $0.state.hasEnded && $0.state != .done ? $0.id.number : nil }
+    }
 
     /// The address that receives the bytes of a volume. Nil if no upload is expected, or if no server can receive it now.
     func addressOfUpload(to volume: Volume) -> String? {

@@ -7,8 +7,8 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rm", abstract: "Delete virtual machines that are not running.",
         discussion: """
-            By default, the disks are kept. With --disks, the virtual machine's disks in the pool's repositories are deleted too. A disk \
-            is always kept if another virtual machine or a template uses it.
+            By default, the disks are kept. With --disks, the disks that were made or adopted with the virtual machine are deleted \
+            too. A disk is always kept if it was only attached, or if another virtual machine or a template uses it.
 
             You must add --yes if you name several virtual machines, or if you use a pattern, --tag or --all.
 
@@ -20,7 +20,7 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
     @OptionGroup var reason: ReasonOption
     @OptionGroup var selection: MachineSelectionArguments
-    @Flag(name: .customLong("disks"), help: "Also delete the disks of the virtual machine.")
+    @Flag(name: .customLong("disks"), help: "Also delete the disks that were made with the virtual machine.")
     var withDisks = false
     @Flag(help: "Confirm the deletion of several virtual machines.")
     var yes = false
@@ -29,9 +29,8 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             guard let name = selection.selector.only else { return try await deleteMany(client, console) }
             guard !withDisks else {
-                let (done, kept) = try await client.deleteMachineWithDisks(name)
-                try await client.settle(done)
-                let sentence = PoolClient.sentence(ofDeleted: name, kept: kept)
+                let (done, fates) = try await client.deleteMachineWithDisks(name)
+                let sentence = PoolClient.sentence(ofDeleted: name, disks: fates) + (try await client.settle(done))
                 return try console.confirm(done, TextTable.printable(sentence))
             }
             let disks = try await client.ownDisks(of: name)
@@ -53,12 +52,12 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
                 try await client.deleteMachine(name)
                 return machine
             }
-            let (done, kept) = try await client.deleteMachineWithDisks(name)
+            let (done, fates) = try await client.deleteMachineWithDisks(name)
             if let task = done.task {
                 let ended = try await client.follow(task, isOneOfMany: true)
                 guard ended.status == "done" else { throw .taskFailed(cause: TaskText.sentence(ofUnsuccessful: ended)) }
             }
-            if !kept.isEmpty { Console.note(TextTable.printable(PoolClient.sentence(ofDeleted: name, kept: kept)) + "\n") }
+            if !fates.isEmpty { Console.note(TextTable.printable(PoolClient.sentence(ofDeleted: name, disks: fates)) + "\n") }
             return machine
         }
     }

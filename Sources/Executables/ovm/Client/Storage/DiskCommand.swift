@@ -15,7 +15,8 @@ struct DiskCommand: AsyncParsableCommand {
               ovm disk resize data --size 80G
             """,
         subcommands: [
-            Create.self, Clone.self, DiskImportCommand.self, Resize.self, List.self, Show.self, Remove.self,
+            Create.self, Clone.self, DiskImportCommand.self, Resize.self, DiskRenameCommand.self, DiskSetCommand.self, List.self, Show.self,
+            Remove.self, DiskRestoreCommand.self,
         ])
 
     struct Create: AsyncParsableCommand {
@@ -107,6 +108,7 @@ struct DiskCommand: AsyncParsableCommand {
                   ovm disk ls --unused
                   ovm disk ls --vm web01
                   ovm disk ls --all
+                  ovm disk ls --deleted
                 """)
 
         @OptionGroup var options: ReadingOptions
@@ -119,10 +121,20 @@ struct DiskCommand: AsyncParsableCommand {
         var unused = false
         @Flag(help: "Also list ISO files, template disks, and files uploaded for an import (disk images and OVA files).")
         var all = false
+        @Flag(help: "List the deleted disks and ISO files that `ovm disk restore` can bring back.")
+        var deleted = false
+
+        func validate() throws {
+            if deleted, vm != nil || unused { throw ValidationError("No machine uses a deleted disk. Omit --vm and --unused.") }
+        }
 
         func run() async throws {
-            let (vm, repository, unused, all) = (vm, repository, unused, all)
+            let (vm, repository, unused, all, deleted) = (vm, repository, unused, all, deleted)
             try await ClientSession.look(options, watch) { client, console in
+                guard !deleted else {
+                    let bin = try await client.bin(of: repository)
+                    return try console.show(bin) { RepositoryText.table(of: bin) }
+                }
                 var list = try await client.volumes(kind: all ? nil : "disk", repository: repository, machine: vm)
                 if unused { list.volumes.removeAll { !$0.machines.isEmpty || $0.template != nil } }
                 try console.show(list) { VolumeText.table(of: list.volumes, isMixed: all) }
@@ -156,12 +168,10 @@ struct DiskCommand: AsyncParsableCommand {
             discussion: """
                 If a disk is attached to a virtual machine, detach it first: `ovm vm disk detach`.
 
-                A deleted disk stays in the repository's recycle bin for a day, and still uses space. \
-                If the repository is over 80% full, the bin \
-                is emptied within an hour.
+                A deleted disk stays in the repository's bin for a day, and still uses space. `ovm disk restore` brings it back, and \
+                `ovm storage empty-bin` frees the space. When the repository is 95 % full, the pool empties the bin at once.
 
-                No `ovm` command restores a deleted disk. To rescue its data by hand, look in the repository's subfolder `.bin`. On LVM, \
-                look for logical volumes whose names begin with `.bin`.
+                The pool deletes only a file that it has made or adopted for this disk. Any other file stays.
 
                   ovm disk rm data
                   ovm disk rm web01-disk1 web01-disk2

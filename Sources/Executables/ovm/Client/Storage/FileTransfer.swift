@@ -24,6 +24,11 @@ struct FileSourceArguments: ParsableArguments {
         completion: .groupNames)
     var group: String?
 
+    @Option(help: "raw: use the data as it is, although the pool does not recognise it, or finds it incomplete.")
+    var format: Format?
+
+    enum Format: String, ExpressibleByArgument, CaseIterable, Sendable { case raw }
+
     func validate() throws {
         if let digest, SHA256Digest(hexadecimal: digest) == nil {
             throw ValidationError("--sha256 needs 64 hexadecimal digits, as `sha256sum` prints them.")
@@ -59,7 +64,7 @@ struct FileTransfer {
     func beginDownload(_ client: PoolClient) async throws -> VolumeDocument {
         let request = CreateVolumeRequest(
             name: name, kind: kind, repository: source.repository, url: source.source, sha256: source.digest?.lowercased(),
-            group: source.group)
+            group: source.group, format: source.format?.rawValue)
         return try await client.beginVolume(request, acceptsComplete: false)
     }
 
@@ -71,10 +76,11 @@ struct FileTransfer {
 
     private func upload(_ client: PoolClient) async throws -> VolumeDocument {
         let file = try OutgoingFile(path: source.source)
-        if kind == "iso" { try await file.requireCDImage() }
+        if kind == "iso", source.format == nil { try await file.requireCDImage() }
         let request = CreateVolumeRequest(
             name: name, kind: kind, repository: source.repository,
-            upload: UploadRequest(bytes: file.length, sha256: source.digest?.lowercased()), group: source.group)
+            upload: UploadRequest(bytes: file.length, sha256: source.digest?.lowercased()), group: source.group,
+            format: source.format?.rawValue)
         let begun = try await client.beginVolume(request, acceptsComplete: true)
         let cancelling = begun.task.map { " To cancel the upload, run `ovm task cancel \($0)`." } ?? ""
         return try await Interruption.explained(by: "The upload was interrupted. Repeat the command to continue.\(cancelling)") {
@@ -97,7 +103,13 @@ extension PoolClient {
     }
 
     /// Waits for the task that continues a deletion.
-    func settle(_ done: DoneDocument, isAwaited: Bool = true) async throws {
-        if isAwaited, let task = done.task { _ = try await finish(task) }
+    ///
+    /// - Returns: a blank and the sentences about a file that was kept, or nothing.
+    @discardableResult
+    func settle(_ done: DoneDocument, isAwaited: Bool = true) async throws -> String {
+        guard isAwaited, let task = done.task, let cause = try await finish(task).cause, cause.contains("`ovm storage check`") else {
+            return ""
+        }
+        return " " + cause
     }
 }

@@ -5,9 +5,13 @@ import ArgumentParser
 /// `ovm storage adopt`
 struct StorageAdoptCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "adopt", abstract: "Adopt the virtual machines, templates and disks of an Oracle VM 2.x repository.",
+        commandName: "adopt", abstract: "Adopt the virtual machines, templates and disks in a repository.",
         discussion: """
-            First shut down the repository's virtual machines in Oracle VM. \
+            A pool keeps a description of each machine, template and disk in its repositories. After the loss of all servers, found a new \
+            pool, run `ovm storage add PATH --take-over`, and then this command. It also brings back what the pool has forgotten after \
+            `ovm pool recover` or `ovm storage rm`.
+
+            It also reads a repository of Oracle VM 2.x. First shut down the repository's virtual machines in Oracle VM. \
             Then add the repository's folder to the pool, for example with `ovm storage add /OVS`. \
             The pool then lists the repository under the name "OVS".
 
@@ -25,6 +29,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
               ovm storage adopt OVS --dry-run
               ovm storage adopt OVS
               ovm storage adopt OVS --group shop
+              ovm storage adopt OVS --file disks/ledger.img
             """)
 
     @OptionGroup var options: ClientOptions
@@ -37,10 +42,12 @@ struct StorageAdoptCommand: AsyncParsableCommand {
         help: ArgumentHelp("The group to share the adopted objects with (default: your group, if you have only one).", valueName: "group"),
         completion: .groupNames)
     var group: String?
+    @Option(help: ArgumentHelp("Adopt only this raw disk or ISO file, whoever has made it.", valueName: "path"))
+    var file: String?
 
     func run() async throws {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
-            let request = AdoptRepositoryRequest(dryRun: dryRun ? true : nil, group: group)
+            let request = AdoptRepositoryRequest(dryRun: dryRun ? true : nil, group: group, file: file)
             var adoption = try await client.adoptRepository(name, request)
             while !dryRun, adoption.remaining > 0 {
                 let before = adoption.remaining
@@ -50,6 +57,7 @@ struct StorageAdoptCommand: AsyncParsableCommand {
             }
             let failed = wait.noWait ? 0 : try await failures(of: adoption.objects.compactMap(\.task), client)
             try console.show(adoption) { AdoptionText.text(of: adoption, in: name, isTrial: dryRun) }
+            if file != nil, adoption.objects.contains(where: { $0.status == "left-out" }) { throw ExitCode(1) }
             guard failed == 0 else {
                 Console.complain(
                     "The repository was only partly adopted, because \(failed) of the tasks failed. `ovm task ls` shows why.")

@@ -13,7 +13,9 @@ struct StorageCommand: AsyncParsableCommand {
               ovm storage ls
               ovm storage check
             """,
-        subcommands: [Add.self, StorageAdoptCommand.self, List.self, Show.self, Check.self, Rename.self, Remove.self])
+        subcommands: [
+            Add.self, StorageAdoptCommand.self, List.self, Show.self, Check.self, Rename.self, Change.self, EmptyBin.self, Remove.self,
+        ])
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -22,9 +24,13 @@ struct StorageCommand: AsyncParsableCommand {
                 The folder must exist. If it is on shared storage, first mount it under the same path on all servers. Existing files in \
                 the folder do not change.
 
+                A repository belongs to one pool. If that pool is lost, or has stopped all machines with disks there, add --take-over. \
+                `ovm storage adopt` then brings back the machines, templates and disks.
+
                   ovm storage add /OVS
                   ovm storage add /srv/fast --name fast --server alpha
                   ovm storage add vg0/thin
+                  ovm storage add /OVS --take-over
                 """)
 
         @OptionGroup var options: ClientOptions
@@ -39,6 +45,8 @@ struct StorageCommand: AsyncParsableCommand {
                 "The server that sets up the repository (default: any server that can access the storage).", valueName: "server"),
             completion: .serverNames)
         var server: String?
+        @Flag(help: "Take the repository away from the pool that owns it. Machines of that pool must not run any more.")
+        var takeOver = false
 
         func validate() throws {
             guard !path.hasPrefix("/") else { return }
@@ -50,7 +58,7 @@ struct StorageCommand: AsyncParsableCommand {
         func run() async throws {
             let request = CreateRepositoryRequest(
                 name: name ?? StorageName.repository(at: path), path: path.hasPrefix("/") ? path : nil,
-                thinPool: path.hasPrefix("/") ? nil : path, server: server)
+                thinPool: path.hasPrefix("/") ? nil : path, server: server, takeOver: takeOver ? true : nil)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 var added = try await client.addRepository(request)
                 if let task = added.task {
@@ -59,6 +67,7 @@ struct StorageCommand: AsyncParsableCommand {
                     added = try await client.repository(added.name)
                 }
                 try console.confirm(added, RepositoryText.sentence(of: added))
+                if takeOver { Console.note("To bring back its machines, templates and disks, run `ovm storage adopt \(added.name)`.\n") }
                 if let folder = ["/tmp/", "/var/tmp/"].first(where: added.location.hasPrefix) {
                     Console.note("warning: Debian deletes files in \(folder) by itself. Put no disk there that you need.\n")
                 }
@@ -116,7 +125,8 @@ struct StorageCommand: AsyncParsableCommand {
                 A file is missing if the pool lists a disk or an ISO file that is no longer in the repository. A file is unknown if it is \
                 in the repository, but the pool does not list it.
 
-                The command deletes nothing. The exit status is 1 if a file is missing.
+                The command names the machines that use each file, and deletes nothing. The exit status is 1 if a file is missing, has \
+                another size than its disk, or was not made for that disk.
 
                   ovm storage check
                   ovm storage check OVS --all
@@ -132,7 +142,9 @@ struct StorageCommand: AsyncParsableCommand {
                 let checked = names.isEmpty ? try await client.repositories().names : names
                 let found = try await client.checkStorage(checked, keepsAll: all)
                 try console.show(found) { RepositoryText.text(of: found) }
-                guard found.repositories.allSatisfy(\.missing.isEmpty) else { throw ExitCode(1) }
+                guard found.repositories.allSatisfy({ $0.missing.isEmpty && !$0.files.contains(where: \.isAtOdds) }) else {
+                    throw ExitCode(1)
+                }
             }
         }
     }
@@ -153,6 +165,51 @@ struct StorageCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let renamed = try await client.renameRepository(repository, to: name)
                 try console.confirm(renamed, "Repository \"\(repository)\" is now called \"\(renamed.name)\".")
+            }
+        }
+    }
+
+    struct Change: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Set how much a repository may be overcommitted.",
+            discussion: """
+                A disk takes space only for written data. So the disks together may be larger than the repository, by default twice as \
+                large. If the guests then fill their disks, they get errors. With 100, the disks always fit.
+
+                  ovm storage set OVS --overcommit 400
+                """)
+
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var reason: ReasonOption
+        @Argument(help: "The repository's name.", completion: .repositoryNames) var name: String
+        @Option(help: ArgumentHelp("The limit for the sizes of all disks, in percent of the capacity: 100 to 10000.", valueName: "percent"))
+        var overcommit: Int
+
+        func run() async throws {
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
+                let changed = try await client.changeRepository(name, ChangeRepositoryRequest(overcommitPercent: overcommit))
+                try console.confirm(changed, "The disks in repository \"\(name)\" may now have \(overcommit) % of its capacity together.")
+            }
+        }
+    }
+
+    struct EmptyBin: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "empty-bin", abstract: "Free the space of a repository's deleted disks. They cannot be restored afterwards.",
+            discussion: """
+                  ovm disk ls --deleted --repository OVS
+                  ovm storage empty-bin OVS
+                """)
+
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var reason: ReasonOption
+        @Argument(help: "The repository's name.", completion: .repositoryNames) var name: String
+
+        func run() async throws {
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
+                let done = try await client.emptyBin(of: name)
+                try await client.settle(done)
+                try console.confirm(done, "The bin of repository \"\(name)\" is empty.")
             }
         }
     }

@@ -73,9 +73,10 @@ struct TemplateCommand: AsyncParsableCommand {
             let name = source.name ?? StorageName.volume(for: source.source, without: StorageName.imageEndings)
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let template = try await PackageImport(source: source).run(client) { package in
-                    let request = CreateTemplateRequest(
+                    var request = CreateTemplateRequest(
                         name: name, description: description, fromPackage: package.name, domainType: type.rawValue,
                         repository: source.repository, group: source.group)
+                    request.format = source.format?.rawValue
                     return try await client.makeTemplate(request, isAwaited: true)
                 }
                 try console.confirm(template, TemplateText.sentence(of: template))

@@ -46,10 +46,11 @@ struct VolumeRemoval {
                 let done =
                     try await areImages
                     ? client.aboutImage { client throws(ClientError) in try await client.deleteVolume(name) } : client.deleteVolume(name)
-                try await client.settle(done, isAwaited: !wait.noWait)
+                let kept = try await client.settle(done, isAwaited: !wait.noWait)
                 try console.confirm(
                     done,
-                    TaskText.sentence(ofDeleted: "\(areImages ? "ISO file" : "Disk") \"\(name)\"", pending: wait.noWait ? done.task : nil))
+                    TaskText.sentence(ofDeleted: "\(areImages ? "ISO file" : "Disk") \"\(name)\"", pending: wait.noWait ? done.task : nil)
+                        + kept)
             }
         }
     }
@@ -61,6 +62,8 @@ struct DiskImportCommand: AsyncParsableCommand {
         commandName: "import", abstract: "Make a disk from a disk image (qcow2, VMDK, VHD, VHDX, raw) or from an OVA file.",
         discussion: """
             If the import is interrupted, run the same command again to resume it.
+
+            Raw data needs a known and complete partition table or file system. Otherwise, add --format raw.
 
               ovm disk import web01.qcow2
               ovm disk import old.vmdk --name db01-data
@@ -78,7 +81,8 @@ struct DiskImportCommand: AsyncParsableCommand {
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             let disk = try await PackageImport(source: source, taken: name).run(client) { package in
                 let request = CreateVolumeRequest(
-                    name: name, repository: source.repository, importFrom: package.name, member: member, group: source.group)
+                    name: name, repository: source.repository, importFrom: package.name, member: member, group: source.group,
+                    format: source.format?.rawValue)
                 return try await client.settled(try await client.beginVolume(request, acceptsComplete: false), isAwaited: true)
             }
             try console.confirm(disk, VolumeText.sentence(of: disk))

@@ -1,0 +1,22 @@
+/// Compares the file systems that a boot mounts with those that are mounted.
+package struct MountTable: Sendable {
+    private let root: String
+
+    /// - Parameter root: the folder with `etc` and `proc`.
+    package init(root: String = "") { self.root = root }
+
+    /// The mount point at or above a path that /etc/fstab lists, but that is not mounted now.
+    package func missingMount(above path: String) -> String? {
+        let mounted = mountPoints(in: "/proc/self/mounts")
+        return mountPoints(in: "/etc/fstab").first { "\(path)/".hasPrefix("\($0)/") && !mounted.contains($0) }
+    }
+
+    /// The second field of each line, without the entries that a boot does not mount: fstab(5).
+    private func mountPoints(in file: String) -> [String] {
+        (SystemFile.text(root + file) ?? "").split(separator: "\n").compactMap { line in
+            let fields = line.split(whereSeparator: \.isWhitespace)
+            guard fields.count >= 4, !fields[0].hasPrefix("#"), fields[1].hasPrefix("/") else { return nil }
+            return fields[3].split(separator: ",").contains("noauto") ? nil : "/" + fields[1].split(separator: "/").joined(separator: "/")
+        }
+    }
+}

@@ -1,0 +1,126 @@
+import DiskImages
+import Glibc
+import ServerEnvironment
+import Synchronization
+
+/// The device-mapper devices `ovm.disk.DOMAIN.DEVICE` through which guests use their disks. The hotplug script of XenAdapter makes them.
+final class GuestDevices: Sendable {
+    private struct Device {
+        let name: String
+        let domain: Substring
+        /// Its folder in sysfs, and that of the device below it.
+        let folder: String
+        let below: String
+    }
+
+    private static let prefix = "ovm.disk."
+    private static let time = Duration.seconds(60)
+
+    private let dmsetup: String
+    private let system: String
+    /// The domains whose devices a thread changes now.
+    private let busy = Mutex<Set<Substring>>([])
+
+    /// - Parameter system: the folder of sysfs(5).
+    init(dmsetup: String, system: String) {
+        self.dmsetup = dmsetup
+        self.system = system
+    }
+
+    /// Holds the reads and writes of the guests that use these disks while `work` runs. All their other disks wait too.
+    ///
+    /// A guest sends a write that depends on another one only after that one has ended. So the disks show a state that has existed,
+    /// although they are suspended one after the other.
+    func holding(_ paths: [String], _ stop: StopSign, _ work: () throws(StorageStop) -> Void) throws(StorageStop) {
+        let all = devices()
+        var domains: Set<Substring> = []
+        for path in paths {
+            let users = all.filter { serves($0, path) }
+            guard !users.isEmpty else {
+                throw .other(
+                    """
+                    The server cannot hold the guest's writes to \(path), because QEMU or another script serves that disk, or because the \
+                    machine is just starting or stopping. Try again, or stop the machine first with `ovm vm stop`.
+                    """)
+            }
+            domains.formUnion(users.map(\.domain))
+        }
+        guard !domains.isEmpty else { return try work() }
+        while !reserve(domains) { try stop.pause(for: .milliseconds(50)) }
+        defer { busy.withLock { $0.subtract(domains) } }
+        let names = all.filter { domains.contains($0.domain) }.map(\.name)
+        // If this fails, `tend` resumes them.
+        defer { attempt(["resume"] + names) }
+        try run(["suspend", "--nolockfs"] + names)
+        try work()
+    }
+
+    /// Repairs what a killed agent has left, and gives each device the present size of its disk.
+    func tend() {
+        for device in devices() where reserve([device.domain]) {
+            defer { busy.withLock { _ = $0.remove(device.domain) } }
+            let backend = "vbd-" + device.name.dropFirst(Self.prefix.count).replacing(".", with: "-")
+            if value("\(device.folder)/dm/suspended") == "1" { attempt(["resume", device.name]) }
+            if !SystemFile.exists("\(system)/bus/xen-backend/devices/\(backend)") {
+                attempt(["remove", "--deferred", device.name])
+            } else if let size = sectors(device.below), size > sectors(device.folder) ?? .max, let number = value("\(device.below)/dev") {
+                let access = value("\(device.folder)/ro") == "1" ? ["--readonly"] : []
+                attempt(["reload", device.name, "--table", "0 \(size) linear \(number) 0"] + access)
+                attempt(["resume", "--nolockfs", device.name])
+            }
+        }
+    }
+
+    private func reserve(_ domains: Set<Substring>) -> Bool {
+        busy.withLock { busy in
+            guard busy.isDisjoint(with: domains) else { return false }
+            busy.formUnion(domains)
+            return true
+        }
+    }
+
+    private func devices() -> [Device] {
+        SystemFile.names(in: "\(system)/block", limit: 100_000).filter { $0.hasPrefix("dm-") }.compactMap { block in
+            let folder = "\(system)/block/\(block)"
+            guard let name = value("\(folder)/dm/name"), name.hasPrefix(Self.prefix),
+                let below = SystemFile.names(in: "\(folder)/slaves", limit: 1).first
+            else { return nil }
+            return Device(
+                name: name, domain: name.dropFirst(Self.prefix.count).prefix { $0 != "." }, folder: folder,
+                below: "\(folder)/slaves/\(below)")
+        }
+    }
+
+    private func serves(_ device: Device, _ path: String) -> Bool {
+        if let file = value("\(device.below)/loop/backing_file") { return file == HostFolders.realPath(path) }
+        var status = stat()
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFBLK && value("\(device.below)/dev") == status.deviceNumber
+    }
+
+    private func sectors(_ folder: String) -> Int64? { value("\(folder)/size").flatMap { Int64($0) } }
+
+    private func value(_ path: String) -> String? { SystemFile.line(path) }
+
+    private func run(_ arguments: [String]) throws(StorageStop) {
+        // udev would wait for a suspended device.
+        let program = ChildProgram(path: dmsetup, arguments: arguments + ["--noudevsync"])
+        let end = try program.run(within: Self.time, StopSign()) { (_) throws(StorageStop) in }
+        guard end.status != 0 else { return }
+        throw .other("The server cannot hold the guest's writes (\(end.errors.prefix { $0 != "\n" })). Try again.")
+    }
+
+    /// The next call of `tend` repeats a change that has failed.
+    private func attempt(_ arguments: [String]) { do throws(StorageStop) { try run(arguments) } catch { return } }
+}
+
+extension SystemFile {
+    /// A value of sysfs, without the end of its line.
+    static func line(_ path: String) -> String? { text(path).map { String($0.prefix { $0 != "\n" }) } }
+}
+
+extension stat {
+    /// `MAJOR:MINOR` of a device, as sysfs has it: makedev(3).
+    var deviceNumber: String {
+        "\(st_rdev >> 8 & 0xFFF | st_rdev >> 32 & 0xFFFF_F000):\(st_rdev & 0xFF | st_rdev >> 12 & 0xFFFF_FF00)"
+    }
+}

@@ -1,0 +1,85 @@
+import Placement
+import PoolModel
+
+/// Finds the machines that have a disk, under any of its names.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct DiskUse {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    /// The machines, running or not, whose access excludes `disk`, by number. They have its path, or a path that leads there.
+    func machines(excluding disk: MachineDisk) -> [VirtualMachineID] {
+        let (named, file) = (state.machines.conflicting(with: disk), StoragePath.normalized(disk.path))
+        let others = state.diskClaims.machines(reaching: file).filter { id in
+            !named.contains(id) && claims(of: id, excluding: disk.access).contains { $0.files.contains(file) }
+        }
+        return others.isEmpty ? named : (named + others).sorted()
+    }
+
+    /// The machine that writes to a volume now.
+    func writer(of volume: VolumeID) -> VirtualMachine? {
+        guard let volume = state.volumes[volume] else { return nil }
+        let writers = machines(excluding: MachineDisk(state.path(of: volume), .read))
+        return writers.lazy.compactMap { state.machines[$0] }.first { $0.placement != nil }
+    }
+
+    /// One running machine for each disk in use that these steps copy.
+    func writers(ofOriginals steps: [StorageJobSubject]) -> [VirtualMachine] { steps.compactMap { $0.source.flatMap(writer) } }
+
+    private func claims(of id: VirtualMachineID, excluding access: DiskAccess) -> [DiskClaim] {
+        let disks = state.machines[id]?.openDisks ?? []
+        return state.diskClaims[id].filter { claim in disks.contains { $0.path == claim.path && !$0.access.allows(access) } }
+    }
+
+    // MARK: Claims
+
+    /// Refuses claims that let two machines write to one disk, or that open a volume in a way that its own path would not allow.
+    func check(_ claims: [DiskClaim], of machine: VirtualMachine, on server: ServerID) throws(Refused) {
+        let texts = claims.flatMap { $0.parts.map(\.text) + $0.files }
+        guard claims.count <= PoolLimits.diskPaths, texts.allSatisfy({ $0.utf8.count <= PoolLimits.pathBytes }),
+            claims.allSatisfy({ max($0.parts.count, $0.files.count) <= PoolLimits.claimParts })
+        else { throw Refused(.invalidValue, "A disk of \(machine.name) consists of too many devices. Use a simpler device.") }
+        for claim in claims {
+            let disks = machine.openDisks.filter { $0.path == claim.path }
+            guard !disks.isEmpty, claim.parts.isEmpty || machine.placement?.server == server else {
+                throw Refused(.staleObservation, "The disks or the server of \(machine.name) have changed meanwhile. Try again.")
+            }
+            for disk in disks where !claim.parts.isEmpty {
+                try checkVolumes(of: claim, disk.access)
+                try checkOthers(claim, disk.access, machine, server)
+            }
+        }
+    }
+
+    private func checkVolumes(of claim: DiskClaim, _ access: DiskAccess) throws(Refused) {
+        for volume in claim.files.compactMap({ state.volumes.at($0) }) {
+            let isSpoilt = access.isWritten && (volume.kind != .disk || state.storage.content.jobs.reading(volume.id) != nil)
+            guard isSpoilt || !volume.state.isComplete else { continue }
+            throw Refused(
+                .volumeStateForbids,
+                """
+                The disk \(claim.path) leads to a file of the pool that is read-only, incomplete or being copied. Use the file's own path: \
+                `ovm disk ls --all -o wide` lists the paths.
+                """)
+        }
+    }
+
+    private func checkOthers(_ claim: DiskClaim, _ access: DiskAccess, _ machine: VirtualMachine, _ server: ServerID) throws(Refused) {
+        let named = claim.files.flatMap { state.machines.conflicting(with: MachineDisk($0, access)) }
+        let resolved = state.diskClaims.machines(near: claim.parts).filter { id in
+            let isOnOneServer = state.machines[id]?.diskServers.first == server
+            return claims(of: id, excluding: access).contains { $0.parts.overlap(claim.parts, isOnOneServer: isOnOneServer) }
+        }
+        let others = (named + resolved).lazy.compactMap { state.machines[$0] }
+        guard let other = others.first(where: { $0.id != machine.id && $0.isUsingDisks }) else { return }
+        let isSeen = state.sight(beside: machine).sees(other)
+        throw Refused(
+            .volumeInUse,
+            """
+            \(isSeen ? "Virtual machine \(other.name)" : "Another virtual machine") uses the disk \(claim.path), or a disk that the pool \
+            cannot tell from it. \(isSeen ? "Stop that machine first: `ovm vm stop \(other.name)`." : "Ask an administrator.")
+            """)
+    }
+}

@@ -1,0 +1,184 @@
+import AgentCore
+import AgentPorts
+import PoolModel
+import PoolStateMachine
+
+/// Tells the pool where the paths of disks lead on this server, before the server opens or deletes a disk.
+///
+/// The pool decides. So of two machines that reach one disk under different paths, only the first one in the log gets it.
+struct DiskGuard: Sendable {
+    private static let pause = Duration.seconds(2)
+    /// The time after which `watch` looks at unchanged machines again, because links can change.
+    private static let review = Duration.seconds(600)
+
+    let server: ServerID
+    let pool: any PoolGateway
+    let volumes: any VolumePort
+
+    /// Returns the result of a call that must not be carried out. Nil if it may be.
+    func refusal(of call: OutsideCall) async -> AgentInput? {
+        switch call {
+        case .perform(let id, let operation):
+            do throws(VolumeError) { try await claimDisks(of: operation) } catch {
+                return .operationEnded(id, .failed(cause: error.message))
+            }
+        case .store(let attempt, .delete(let place), _):
+            do throws(VolumeError) { try await requireUnused(place) } catch { return .storageEnded(attempt, .failed(cause: error.message)) }
+        default: break
+        }
+        return nil
+    }
+
+    // MARK: Starts and attachments
+
+    private func claimDisks(of operation: DomainOperation) async throws(VolumeError) {
+        switch operation {
+        case .createPaused(let specification) where !specification.requirements.disks.isEmpty:
+            try await claim(specification.requirements.disks, of: specification.ownership.machine, in: try await state())
+        case .changeDevice(_, let change, _) where change.kind == .attachDisk || change.kind == .insertMedium:
+            let state = try await state()
+            for machine in state.machines(on: server).compactMap({ state.machines[$0] }) where machine.deviceChange?.operation == change {
+                try await claim(machine.openDisks.added(to: machine.requirements.disks), of: machine.id, in: state)
+            }
+        default: break
+        }
+    }
+
+    private func claim(_ disks: [MachineDisk], of machine: VirtualMachineID, in state: PoolState) async throws(VolumeError) {
+        let targets = try await targets(of: disks.map(\.path))
+        try await requireOwnRepositories(disks, targets, state)
+        let claims = try await claims(of: targets, in: state)
+        // A guest that reboots has its claims already, so it needs no master.
+        guard !claims.allSatisfy(state.diskClaims[machine].contains) else { return }
+        try await report(claims, of: machine)
+    }
+
+    /// The pool learns only after some seconds that another pool has taken a repository over.
+    private func requireOwnRepositories(_ disks: [MachineDisk], _ targets: [String: DiskTarget], _ state: PoolState)
+        async throws(VolumeError)
+    {
+        let written = disks.filter(\.access.isWritten).map(\.path)
+        var lost = written.first { targets[$0]?.isOfOtherPool == true }
+        let places = written.map { state.volumes.at($0).flatMap { state.repositories[$0.repository]?.place } }
+        let thin = Set(places.compactMap { $0 }.filter { $0.kind == .thinPool })
+        if lost == nil, !thin.isEmpty {
+            let seen = await volumes.sightings(of: Array(thin)).map(\.identity)
+            lost = zip(written, places).first { $1.map { thin.contains($0) && !seen.contains($0.identity) } == true }?.0
+        }
+        guard let lost else { return }
+        throw VolumeError(.other, "The repository of \(lost) belongs to another pool, or does not answer. Check it with `ovm storage ls`.")
+    }
+
+    // MARK: Deletions
+
+    private func requireUnused(_ place: VolumePlace) async throws(VolumeError) {
+        let before = try await state()
+        guard before.volumes.at(place.path)?.wasReady == true else { return }
+        try await findLinks(of: before.machines.values, in: before)
+        let state = try await state()
+        guard let volume = state.volumes.at(place.path), !state.machines(having: volume).isEmpty else { return }
+        throw VolumeError(
+            .other, "A virtual machine uses the file under another path, such as a link. `ovm disk show \(volume.name)` names the machine.")
+    }
+
+    // MARK: Machines that are off
+
+    /// Reports the links of new and changed machines until the task is cancelled. So the lists of disks name all their users.
+    func watch() async {
+        var (seen, reviewed) = (LogIndex.zero, ContinuousClock.now)
+        while true {
+            do { try await Task.sleep(for: Self.pause) } catch { return }
+            await pool.appliedIndexes().change(from: seen, within: Self.review)
+            if reviewed + Self.review <= .now { (seen, reviewed) = (.zero, .now) }
+            let (since, began) = (seen, ContinuousClock.now)
+            do throws(VolumeError) {
+                let state = try await state()
+                seen = state.appliedIndex
+                guard !state.repositories.isEmpty else { continue }
+                try await findLinks(of: state.machines.values.filter { $0.changedAt > since }, in: state)
+            } catch {
+                // Each start and each deletion looks again.
+                continue
+            }
+            // A large pool must not keep a processor busy with this.
+            do { try await Task.sleep(for: (.now - began) * 20) } catch { return }
+        }
+    }
+
+    /// Reports the paths of these machines that lead to a file of a repository, and that the pool knows only by their text.
+    private func findLinks(of machines: [VirtualMachine], in state: PoolState) async throws(VolumeError) {
+        let paths = machines.flatMap(\.openDisks).map(\.path).filter { state.volumes.at($0) == nil }
+        let found = Dictionary(try await claims(of: try await targets(of: paths), in: state).map { ($0.path, $0.files) }) { first, _ in
+            first
+        }
+        for machine in machines where !found.isEmpty {
+            let known = state.diskClaims[machine.id]
+            let news = Set(machine.openDisks.map(\.path)).sorted().compactMap { path -> DiskClaim? in
+                let files = Set(found[path] ?? []).subtracting(known.first { $0.path == path }?.files ?? [])
+                return files.isEmpty ? nil : DiskClaim(path: path, files: files.sorted())
+            }
+            if !news.isEmpty { try await report(news, of: machine.id) }
+        }
+    }
+
+    // MARK: Resolving
+
+    private func targets(of paths: [String]) async throws(VolumeError) -> [String: DiskTarget] {
+        try await volumes.targets(of: Set(paths.filter(StoragePath.isAbsolute)).sorted(), on: server)
+    }
+
+    /// Returns a claim for each target, except for those of the plain paths of volumes.
+    private func claims(of targets: [String: DiskTarget], in state: PoolState) async throws(VolumeError) -> [DiskClaim] {
+        let targets = targets.filter { path, target in
+            guard state.volumes.at(path) != nil else { return true }
+            // LVM makes a link for each logical volume.
+            return target.file != nil && (target.isLink || target.hasHardLinks)
+        }
+        guard !targets.isEmpty else { return [] }
+        let candidates = try await volumes.targets(of: candidates(for: Array(targets.values), in: state), on: server)
+        return targets.sorted { $0.key < $1.key }.map { path, target in
+            var files = Set(candidates.filter { $0.value.parts.overlap(target.parts, isOnOneServer: true) }.keys)
+            if let file = target.file, let home = state.repositories.values.first(where: { $0.place.identity == target.repository }) {
+                files.insert(home.place.path(of: file))
+            }
+            files.remove(StoragePath.normalized(path))
+            return DiskClaim(path: path, parts: target.parts, files: Array(files.sorted().prefix(PoolLimits.claimParts)))
+        }
+    }
+
+    /// The paths of the volumes that a target could be without showing it: as a device, a hard link, or in another mount of a folder.
+    private func candidates(for targets: [DiskTarget], in state: PoolState) -> [String] {
+        let (hasDevices, hasHardLinks) = (targets.contains { $0.file == nil }, targets.contains(where: \.hasHardLinks))
+        let names = Set(targets.filter { $0.repository == nil }.compactMap(\.file))
+        return state.repositories.values.flatMap { repository -> [String] in
+            let (place, isThin) = (repository.place, repository.place.kind == .thinPool)
+            guard state.servers[server]?.sees(place.identity) == true, isThin ? hasDevices : hasHardLinks || !names.isEmpty else {
+                return []
+            }
+            let files = state.volumes.of(repository.id).compactMap { state.volumes[$0]?.file }
+            return files.filter { isThin || hasHardLinks || names.contains(String($0.split(separator: "/").last ?? "")) }.map(place.path)
+        }
+    }
+
+    // MARK: The pool
+
+    private func state() async throws(VolumeError) -> PoolState {
+        guard case .value(let state, _) = await pool.read(.stale, { state, _ in state }) else { throw Self.unconfirmed }
+        return state
+    }
+
+    private func report(_ claims: [DiskClaim], of machine: VirtualMachineID) async throws(VolumeError) {
+        let command = PoolCommand.disksResolved(machine, server: server, claims)
+        switch await pool.write(command, principal: .server(server), reason: "", idempotency: nil, expected: nil).answer {
+        case .outcome(.done, _): return
+        case .outcome(.refused(let refusal), _):
+            // A machine that is off may have lost the disk meanwhile, or may be gone.
+            guard claims.contains(where: { !$0.parts.isEmpty }) else { return }
+            throw VolumeError(.other, refusal.message)
+        case .notTaken, .unknown: throw Self.unconfirmed
+        }
+    }
+
+    private static let unconfirmed = VolumeError(
+        .other, "The pool could not confirm that no other machine uses the disk. Check the pool with `ovm pool status`, then try again.")
+}

@@ -1,0 +1,173 @@
+import AgentPorts
+import Foundation
+import Glibc
+import PoolModel
+import ServerEnvironment
+import Testing
+
+@testable import VolumeStorage
+
+/// Each test runs on both engines.
+@Suite("The owners of files and repositories")
+struct OwnershipTests {
+    private struct World {
+        let scene: Scene
+        let lvm: StandInLVM?
+        let storage: VolumeStorage
+        /// The agent of another pool.
+        let other: VolumeStorage
+
+        init(_ kind: RepositoryKind) async throws {
+            scene = try await Scene()
+            let lvm = kind == .thinPool ? try StandInLVM() : nil
+            self.lvm = lvm
+            storage = Scene.storage { lvm?.settings(&$0) }
+            other = Scene.storage(pool: 9) { lvm?.settings(&$0) }
+            await perform(.prepare(place), 1)
+        }
+
+        var place: RepositoryPlace { lvm?.place ?? scene.place }
+
+        func volume(_ name: String, number: UInt64 = 1) -> VolumePlace {
+            lvm?.volume(name, number: number) ?? scene.volume("disks/\(name)", number: number)
+        }
+
+        func path(_ name: String) -> String { lvm.map { "\($0.folder.path)/vg0/\(name)" } ?? scene.path("disks/\(name)") }
+
+        func plant(_ name: String) {
+            write("PRECIOUS", to: path(name))
+            if let lvm { write("8||0.00|thin\n", to: "\(lvm.folder.path)/volumes/\(name)") }
+        }
+
+        @discardableResult
+        func perform(_ operation: StorageOperation, _ job: UInt64, _ number: Int = 1, by storage: VolumeStorage? = nil) async
+            -> StorageOperationResult
+        {
+            await (storage ?? self.storage).perform(operation, as: attempt(job, number), progress: { _ in })
+        }
+    }
+
+    @Test("a foreign file is neither replaced, enlarged nor deleted, until it is adopted", arguments: RepositoryKind.allCases)
+    func keepsForeignFile(kind: RepositoryKind) async throws {
+        let world = try await World(kind)
+        let volume = world.volume("ledger")
+        world.plant("ledger")
+
+        #expect(await world.perform(.create(volume, size: Mebibytes(4)), 5).cause != nil)
+        #expect(await world.perform(.resize(volume, to: Mebibytes(4)), 6).cause != nil)
+        #expect(await world.perform(.delete(volume), 7) == .done(StorageFindings(isFileKept: true)))
+        #expect(read(world.path("ledger")) == "PRECIOUS")
+        await world.perform(.adopt(volume), 8)
+        #expect(await world.perform(.delete(volume), 9) == .done(StorageFindings()))
+        #expect(!exists(world.path("ledger")))
+    }
+
+    @Test("a recovered pool does not take the work of a lost task with the same number for its own", arguments: RepositoryKind.allCases)
+    func tellsHistoriesApart(kind: RepositoryKind) async throws {
+        let world = try await World(kind)
+        await world.perform(.create(world.volume("web", number: 1), size: Mebibytes(4)), 5)
+
+        #expect(await world.perform(.create(world.volume("web", number: 2), size: Mebibytes(4)), 5).cause != nil)
+    }
+
+    @Test("another pool sees a repository only after a takeover, and the first one then loses it", arguments: RepositoryKind.allCases)
+    func hasOneOwner(kind: RepositoryKind) async throws {
+        let world = try await World(kind)
+        for (number, name) in [(UInt64(1), "web"), (2, "old")] {
+            await world.perform(.create(world.volume(name, number: number), size: Mebibytes(4)), 5)
+        }
+        await world.perform(.delete(world.volume("old", number: 2)), 6)
+
+        #expect(await world.perform(.prepare(world.place), 1, by: world.other).cause != nil)
+        #expect(await world.other.sightings(of: [world.place]).isEmpty)
+        #expect(
+            await world.perform(.takeOver(world.place, isKnown: false), 2, by: world.other)
+                == .done(StorageFindings(identity: Scene.identity)))
+        #expect(await world.storage.sightings(of: [world.place]).isEmpty)
+        #expect(await world.perform(.delete(world.volume("web")), 7).cause != nil)
+        #expect(await world.perform(.delete(world.volume("web")), 7, by: world.other) == .done(StorageFindings(isFileKept: true)))
+        #expect(try await world.other.bin(of: world.place).map(\.entry) == ["7-2-web"])
+    }
+
+    @Test("a deleted disk comes back with its data, once", arguments: RepositoryKind.allCases)
+    func restores(kind: RepositoryKind) async throws {
+        let world = try await World(kind)
+        world.plant("web")
+        await world.perform(.adopt(world.volume("web")), 5)
+        await world.perform(.delete(world.volume("web")), 6)
+
+        for number in 1...2 {
+            #expect(await world.perform(.restore(world.volume("back", number: 2), entry: "7-1-web"), 7, number).cause == nil)
+        }
+
+        #expect(read(world.path("back")) == "PRECIOUS")
+        for entry in ["7-1-web", "../disks/back", ""] {
+            #expect(await world.perform(.restore(world.volume("more", number: 3), entry: entry), 8).cause != nil)
+        }
+    }
+
+    @Test("descriptions are read back as they were stored", arguments: RepositoryKind.allCases)
+    func keepsDescriptions(kind: RepositoryKind) async throws {
+        let world = try await World(kind)
+
+        try await world.storage.store(["a.cfg": "one", "b.cfg": "two"], in: world.place)
+        try await world.storage.store(["a.cfg": nil, "c.cfg": "three"], in: world.place)
+
+        #expect(try await world.storage.descriptions(in: world.place) == ["b.cfg": "two", "c.cfg": "three"])
+        #expect(try await world.storage.files(in: world.place).isEmpty)
+    }
+
+    @Test("a thin pool keeps its former descriptions if a write was torn")
+    func survivesTornDescriptions() async throws {
+        let world = try await World(.thinPool)
+        for text in ["first", "second"] { try await world.storage.store(["a.cfg": text], in: world.place) }
+
+        let path = world.path(DescriptionVolume.name)
+        try OpenFile(descriptor: open(path, O_RDWR), path: path).write([1], at: 4_100)
+
+        #expect(try await world.storage.descriptions(in: world.place) == ["a.cfg": "first"])
+    }
+
+    @Test("foreign files in the bin stay")
+    func keepsForeignBin() async throws {
+        let scene = try await Scene { $0.binTime = .zero }
+        for name in ["mine", "mine.json"] { write("PRECIOUS", to: scene.path(".bin/\(name)")) }
+
+        try scene.storage.engine(for: scene.place).expire()
+        await scene.perform(.emptyBin(scene.place), attempt(5))
+
+        #expect(scene.names(".bin") == ["mine", "mine.json"])
+    }
+
+    @Test("neither a mount point without its storage nor a folder in another pool's repository becomes a repository")
+    func refusesFalseFolders() async throws {
+        let (scene, system) = (try await Scene(), try TemporaryFolder())
+        mkdir(system.path + "/etc", 0o700)
+        write("nas:/ovs \(system.path) nfs defaults 0 0\n", to: system.path + "/etc/fstab")
+        let storage = Scene.storage(pool: 9) { $0.mountTable = MountTable(root: system.path) }
+
+        for path in [system.path, scene.path("disks")] {
+            let place = RepositoryPlace(kind: .folder, location: path, identity: UniqueIdentifier(high: 8, low: 8))
+            #expect(await storage.perform(.prepare(place), as: attempt(1), progress: { _ in }).cause != nil)
+            #expect(!exists(path + "/.ovm-repository"))
+        }
+    }
+
+    @Test("a snapshot that was interrupted makes all its clones again")
+    func repeatsSnapshot() async throws {
+        let world = try await World(.thinPool)
+        for name in ["a", "b"] { world.plant(name) }
+        let clones = [(UInt64(2), "a"), (3, "b")].map { number, name in
+            VolumeClone(world.volume("\(name)2", number: number), of: world.volume(name), size: .zero, isInUse: false)
+        }
+        // The first attempt has named only the second clone.
+        await world.perform(.snapshot([clones[1]]), 5, 1)
+        for name in ["a", "b"] { write("later", to: world.path(name)) }
+
+        #expect(await world.perform(.snapshot(clones), 5, 2).cause == nil)
+        write("latest", to: world.path("b"))
+        #expect(await world.perform(.snapshot([clones[1]]), 5, 3).cause == nil)
+
+        #expect([read(world.path("a2")), read(world.path("b2"))] == ["later", "later"])
+    }
+}
