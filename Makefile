@@ -54,8 +54,11 @@ test: deps pages-if-possible lint ## Everything that a change must pass: lint, a
 	@$(MAKE) --no-print-directory test-alerts
 	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed."
 	$(BUILD_TESTS)
-	Tests/run.sh "$$(swift build --show-bin-path)"
-	@$(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN)
+	@# Many tests wait, so the package is built beside them, at the lowest priority.
+	folder=$$(swift build --show-bin-path); \
+	  nice -n 19 $(MAKE) --no-print-directory package RELEASES=$(DEBIAN) > .build/package.log 2>&1 & \
+	  status=0; Tests/run.sh "$$folder" || status=1; wait $$! || { cat .build/package.log; status=1; }; exit $$status
+	@$(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN) --assume-old=package
 	Tests/XenLab/check.sh $(OVM)
 	@if [ -s $(OVM_NOT_TESTED) ]; then echo "All tests that ran have passed. These parts could not run:"; sed 's/^/- /' $(OVM_NOT_TESTED); \
 	  else echo "All tests have passed. No part was left out."; fi

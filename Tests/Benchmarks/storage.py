@@ -116,6 +116,7 @@ class Contest:
     def __init__(self, pool, disk, web, options):
         self.pool, self.disk, self.web, self.options, self.number = pool, disk, web, options, 0
         self.pool.ask("POST", "/v1/repositories", {"name": "bench", "path": disk.path})
+        self.pool.ask("PATCH", "/v1/repositories/bench", {"overcommitPercent": 10000})
         self.await_repository()
 
     def await_repository(self):
@@ -209,7 +210,7 @@ class Contest:
         fill(self.upload, self.options.mebibytes)
 
     def uploaded(self):
-        self.ovm("iso", "upload", self.upload, "--name", self.name(), "--repository", "bench")
+        self.ovm("iso", "upload", self.upload, "--format", "raw", "--name", self.name(), "--repository", "bench")
 
     def sent_and_summed(self):
         name = self.name()

@@ -157,7 +157,9 @@ struct StorageCommandTests {
         let configuration = try output("vm show erp --config")
         let copy = try output("vm create copy5 --template EL5")
         _ = try output("vm stop erp --force")
-        for line in ["vm delete copy5 --disks", "vm delete erp --disks", "template rm EL5", "iso rm el5"] { _ = try output(line) }
+        for line in ["vm delete copy5 --disks", "vm delete erp --disks", "template rm EL5", "iso rm el5", "disk rm asm0"] {
+            _ = try output(line)
+        }
         for name in ["running_pool", "seed_pool", "iso_pool", "sharedDisk"] {
             try FileManager.default.removeItem(at: folder.appending(path: name))
         }

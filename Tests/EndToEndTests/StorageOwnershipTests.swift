@@ -87,9 +87,26 @@ struct StorageOwnershipTests {
         try #require(truncate("\(folder)/disks/short.img", 1 << 20) == 0)
 
         let check = try ovm("storage check -o json")
+        try output("storage adopt main --file disks/short.img")
+        #expect(try output("disk show short").contains("1 MiB"))
         try output("disk rm short")
 
         #expect(check.status == 1 && check.output.contains("expectedMiB") && check.output.contains("\"guest\""), "\(check.output)")
+    }
+
+    @Test("a machine does not start with the file of an earlier disk, until somebody accepts the file")
+    func refusesOutdatedFile() throws {
+        let note = URL(filePath: "\(folder)/disks/.again.img.json")
+        try output("disk create again --size 8M")
+        let backup = try Data(contentsOf: note)
+        try output("disk rm again")
+        try output("disk create again --size 8M")
+        try backup.write(to: note)
+        try machine("second", disk: "\(folder)/disks/again.img")
+
+        #expect(try ovm("vm start second").status == 1)
+        try output("storage adopt main --file disks/again.img")
+        try output("vm start second")
     }
 
     @Test("unknown raw data needs --format raw")

@@ -62,6 +62,16 @@ struct OwnershipTests {
         #expect(!exists(world.path("ledger")))
     }
 
+    @Test("a task that finds a foreign file after a crash leaves no draft", arguments: RepositoryKind.allCases)
+    func leavesNoDraft(kind: RepositoryKind) async throws {
+        let world = try await World(kind)
+        _ = try world.storage.engine(for: world.place).makeDraft(world.volume("web").file, as: attempt(5), bytes: 1, sharing: nil)
+        world.plant("web")
+
+        #expect(await world.perform(.create(world.volume("web"), size: Mebibytes(4)), 5, 2).cause != nil)
+        #expect((world.lvm?.volumes ?? world.scene.names()) == ["web"])
+    }
+
     @Test("a recovered pool does not take the work of a lost task with the same number for its own", arguments: RepositoryKind.allCases)
     func tellsHistoriesApart(kind: RepositoryKind) async throws {
         let world = try await World(kind)
@@ -151,6 +161,26 @@ struct OwnershipTests {
             #expect(await storage.perform(.prepare(place), as: attempt(1), progress: { _ in }).cause != nil)
             #expect(!exists(path + "/.ovm-repository"))
         }
+    }
+
+    @Test("the files of an inner repository are not those of the outer one")
+    func stopsAtInnerRepository() async throws {
+        let scene = try await Scene()
+        let inner = RepositoryPlace(kind: .folder, location: scene.path("iso"), identity: UniqueIdentifier(high: 8, low: 8))
+        for name in [".ovm-repository", "live.img"] { write("", to: scene.path("disks/\(name)")) }
+
+        #expect(try await scene.storage.files(in: scene.place).isEmpty)
+        #expect(await scene.perform(.prepare(inner), attempt(5)).cause != nil)
+    }
+
+    @Test("the file of an earlier disk with the same name is not copied", arguments: RepositoryKind.allCases)
+    func refusesOutdatedFile(kind: RepositoryKind) async throws {
+        let world = try await World(kind)
+        await world.perform(.create(world.volume("web"), size: Mebibytes(4)), 5)
+
+        #expect(
+            await world.perform(.copy(world.volume("copy", number: 3), from: world.volume("web", number: 2), size: Mebibytes(4)), 6).cause
+                != nil)
     }
 
     @Test("a snapshot that was interrupted makes all its clones again")

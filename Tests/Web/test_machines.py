@@ -215,6 +215,7 @@ def test_every_server_receives_uploads(tab, pool, tmp_path):
         page.get_by_role("button", name="Upload").click()
         page.locator("input[type=file]").set_input_files(file)
         page.get_by_label("Name", exact=True).fill(f"cd-{name}")
+        page.get_by_label("Accept a file that is no complete ISO file").check()
         page.get_by_role("dialog").get_by_role("button", name="Upload").click()
         expect(page.get_by_role("row", name=f"cd-{name}")).to_contain_text("Ready")
     body = {"name": "half", "kind": "iso", "upload": {"bytes": 9}}

@@ -155,3 +155,38 @@ def test_sizes_with_units(browser, imagined):
         memory.fill(text)
         assert not memory.evaluate("(field) => field.validity.valid")
     context.close()
+
+
+def test_the_bin_and_the_limit(tab, pool):
+    """With a real pool."""
+    pool.run("disk", "create", "binned", "--size", "8M")
+    pool.run("disk", "rm", "binned")
+    screen = tab()
+    page = screen.open("storage?tab=repositories")
+
+    def choose(item):
+        page.get_by_role("button", name="Actions for main").click()
+        page.get_by_role("menuitem", name=item).click()
+        return page.get_by_role("dialog")
+
+    dialog = choose("Overcommit limit")
+    dialog.get_by_label("Sizes of all disks").fill("350")
+    dialog.get_by_role("button", name="Save").click()
+    expect(page.get_by_text("350 %")).to_be_visible()
+    dialog = choose("Adopt its content")
+    expect(dialog).to_contain_text("that the pool lacks")
+    page.keyboard.press("Escape")
+    choose("Deleted disks").get_by_role("listitem").filter(has_text="binned").get_by_role("button", name="Restore").click()
+    page.get_by_role("tab", name="Disks").click()
+    expect(page.get_by_role("row", name="binned")).to_contain_text("Ready")
+    page.get_by_role("button", name="Actions for binned").click()
+    page.get_by_role("menuitem", name="Rename").click()
+    page.get_by_label("Name", exact=True).fill("rescued")
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("row", name="rescued")).to_be_visible()
+    pool.run("disk", "rm", "rescued")
+    page.get_by_role("tab", name="Repositories").click()
+    choose("Deleted disks").get_by_role("button", name="Empty the bin").click()
+    with page.expect_response(lambda answer: answer.request.method == "DELETE" and answer.ok):
+        page.get_by_role("dialog").get_by_role("button", name="Empty", exact=False).click()
+    screen.check()

@@ -48,19 +48,6 @@ types() {
   echo "$2" > "$(xenstore-read "/local/domain/$(domid "$1")/console/tty")"
   until_true 60 "shows $1 '$3'"
 }
-# slow_removal SECONDS: makes each removal of a disk from a guest wait this long. It also replaces Xen's own script, which reads the disk
-# file. That read happens to make the NFS client write its cache, and the test must not depend on it.
-slow_removal() {
-  local script=/etc/xen/scripts/block
-  [ -e $script.xen ] || mv $script $script.xen
-  cat > $script <<SCRIPT
-#!/bin/bash
-[ "\$1" = remove ] || exec $script.xen "\$@"
-sleep $1
-losetup -d "\$(xenstore-read "\$XENBUS_PATH/node")"
-SCRIPT
-  chmod 755 $script
-}
 # serve_nfs: exports the folder /disk/nfs of this server by NFS 4.2.
 serve_nfs() {
   modprobe nfsd

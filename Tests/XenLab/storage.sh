@@ -55,7 +55,7 @@ is_uncached() {
 clones_one_moment() {
   local round first second
   for round in a b; do pool disk create "$1-pair-$round" --size 4M --repository "$1"; done
-  machine "$1-pair" pvh "" "disk = [\"$(path "$1-pair-a"),raw,xvda,w\", \"$(path "$1-pair-b"),raw,xvdb,w\"]"
+  machine "$1-pair" pv "" "disk = [\"$(path "$1-pair-a"),raw,xvda,w\", \"$(path "$1-pair-b"),raw,xvdb,w\"]"
   pool vm start "$1-pair"
   in_dom0 "until_true $PATIENCE counts $1-pair; types $1-pair pairs 'writes pairs'"
   for round in 1 2 3 4; do

@@ -36,7 +36,7 @@ back() { is "$1" Running || { pool vm start "$1"; becomes "$1" Running; }; }
 needs "two servers boot" './boot.sh up 2'
 needs "the program is copied to the servers" 'for id in $servers; do ./run-binary.sh --copy-only $id "$program"; done; ./dom0.sh 2 "ovm --version"'
 roots+=(--storage-root /nfs)
-needs "both servers mount a folder by NFS" 'for id in 2 1; do in_dom0 -$id "[ $id = 1 ] || serve_nfs; mount_nfs; slow_removal 10"; done; in_dom0 -2 "truncate -s 8M /nfs/pv.img"'
+needs "both servers mount a folder by NFS" 'for id in 2 1; do in_dom0 -$id "[ $id = 1 ] || serve_nfs; mount_nfs"; done; in_dom0 -2 "truncate -s 8M /nfs/pv.img"'
 needs "a pool is created" found
 needs "the first agent starts" 'start_agent 1; pool pool status | grep -q "1 of 1 reachable"'
 needs "the second server joins" 'joins 2'

@@ -5,9 +5,12 @@ package struct MountTable: Sendable {
     /// - Parameter root: the folder with `etc` and `proc`.
     package init(root: String = "") { self.root = root }
 
+    /// The paths at which something is mounted now.
+    package var mounted: Set<String> { Set(mountPoints(in: "/proc/self/mounts")) }
+
     /// The mount point at or above a path that /etc/fstab lists, but that is not mounted now.
     package func missingMount(above path: String) -> String? {
-        let mounted = mountPoints(in: "/proc/self/mounts")
+        let mounted = mounted
         return mountPoints(in: "/etc/fstab").first { "\(path)/".hasPrefix("\($0)/") && !mounted.contains($0) }
     }
 

@@ -49,6 +49,8 @@ protocol StorageEngine: Sendable {
     /// Opens a complete volume for reading.
     func open(_ file: String) throws(StorageStop) -> OpenFile
 
+    func note(of file: String) throws(StorageStop) -> VolumeNote?
+
     /// Takes over a file that was not made by the pool.
     func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings
 
@@ -109,4 +111,12 @@ enum UploadStart: Sendable {
     /// An earlier attempt has finished the volume.
     case finished(StorageFindings)
     case open(OpenFile, received: Int64)
+}
+
+extension StorageEngine {
+    /// Refuses a file that this pool has made for another volume. It has come back with a backup, and may have the data of somebody else.
+    func requireNotOutdated(_ volume: VolumePlace, of pool: PoolID) throws(StorageStop) {
+        guard let note = try note(of: volume.file), note.pool == pool.description, !note.names(volume.label, of: pool) else { return }
+        throw .other("\(volume.path) is the file of an earlier disk with the same name. Look at it with `ovm storage check`.")
+    }
 }

@@ -49,7 +49,12 @@ extension VolumeStorage {
             }
         case .snapshot(let clones):
             let snapshot = Snapshot(clones.map { ($0, engine(for: $0.place.repository)) }, as: attempt, guests: guests)
-            return try await threads.run { (stop) throws(StorageStop) in try snapshot.take(stop) }
+            return try await threads.run { (stop) throws(StorageStop) in
+                for original in clones.map(\.original) {
+                    try self.engine(for: original.repository).requireNotOutdated(original, of: self.pool)
+                }
+                return try snapshot.take(stop)
+            }
         case .restore(let place, let entry):
             return try await restore(work(place), entry)
         case .create(let place, let size):
@@ -143,6 +148,7 @@ extension VolumeStorage {
         let sibling = original.repository == repository ? original.file : nil
         return try await make(work, size: size) { () throws(StorageStop) in
             try await threads.run { (stop) throws(StorageStop) in
+                try source.requireNotOutdated(original, of: self.pool)
                 let draft = try work.engine.makeDraft(work.file, as: work.attempt, bytes: size.bytes, sharing: sibling)
                 if draft.isShared { return }
                 let original = try source.open(original.file)

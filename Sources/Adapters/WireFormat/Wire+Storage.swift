@@ -214,6 +214,7 @@ extension WireVolumeRequest {
         case .resize(let size): resizeMebibytes = Int64(size.count)
         case .rename(let name): self.name = name.text
         case .assign(let group): self.group = WireField.text(group)
+        case .adoptFile: adoptFile = true
         case .approve(let isApproved): approve = isApproved
         case .delete: delete = true
         }
@@ -226,6 +227,7 @@ extension WireVolumeRequest {
         case .delete: return .delete
         case .name(let name): return .rename(try WireField.volumeName(name))
         case .group(let group): return .assign(try WireField.group(group))
+        case .adoptFile: return .adoptFile
         case nil: throw .unknown("volume.request")
         }
     }

@@ -31,14 +31,18 @@ package struct DiskSituation: Hashable, Sendable {
         guard StoragePath.isAbsolute(path), !isVolume(path) else { return .network }
         let isNeeded = isOnNeededRoot(path)
         guard let facts else { return isNeeded ? .network : nil }
-        let folder = folders.first { folder in
-            StoragePath.isBelow(path, folder.location) && facts.repositories.contains { $0.identity == folder.identity }
-        }
-        if let folder { return .identified(folder.identity.description) }
+        if let folder = folder(around: path, on: facts) { return .identified(folder.identity.description) }
         if isNeeded { return .network }
         guard let root = PlacementPlanner.root(of: path, facts) else { return nil }
         if let identity = root.identity { return .identified(identity) }
         return root.isShared ? .network : .local
+    }
+
+    /// The innermost repository around a path that the server sees.
+    func folder(around path: String, on facts: ServerFacts) -> RepositoryPlace? {
+        folders.first { folder in
+            StoragePath.isBelow(path, folder.location) && facts.repositories.contains { $0.identity == folder.identity }
+        }
     }
 
     private func isOnNeededRoot(_ path: String) -> Bool { neededRoots.contains { StoragePath.isAt(path, orBelow: $0) } }

@@ -88,7 +88,8 @@ package enum PlacementPlanner {
     ) -> PlacementRefusal? {
         guard facts.domainTypes.contains(requirements.domainType) else { return .domainTypeNotSupported(requirements.domainType) }
         for path in requirements.diskPaths where StoragePath.isAbsolute(path) && !disks.isVolume(path) && root(of: path, facts) == nil {
-            return .storageNotSeen(path: path)
+            // A file in a repository needs no storage root.
+            if disks.folder(around: path, on: facts) == nil { return .storageNotSeen(path: path) }
         }
         for interface in requirements.interfaces where !facts.bridges.contains(where: { $0.name == interface.bridge }) {
             return .bridgeMissing(interface.bridge)

@@ -208,6 +208,8 @@ package enum VolumeRequest: Hashable, Sendable {
     /// The file keeps its name, because virtual machines have its path.
     case rename(VolumeName)
     case assign(GroupReference)
+    /// Takes the file at the volume's path as its content, whatever its note and its size are.
+    case adoptFile
     /// Refused while a virtual machine or a template has the volume.
     case delete
 }

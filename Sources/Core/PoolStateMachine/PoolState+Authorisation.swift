@@ -102,6 +102,7 @@ extension PoolState {
         case .account(let reference, .replaceToken), .account(let reference, .addToken), .account(let reference, .removeToken),
             .account(let reference, .setPassword):
             account.map { reference == .numbered($0.id) || reference == .named($0.name) } ?? false ? .itself : .administer
+        case .volume(_, .adoptFile): .administer
         case .machine(_, .assign(.some, _)), .volume(_, .approve), .template(_, .approve): .manage
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own
         case .volume, .createVolume, .template, .createTemplate: .own

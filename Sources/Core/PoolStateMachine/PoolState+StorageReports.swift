@@ -146,9 +146,10 @@ extension PoolState {
         note(entry, volume, .volumeDeleted, "\(volume.subject) was deleted.\(isFileKept ? " \(Volume.keptFile)" : volume.reassurance)")
     }
 
-    /// Removes a volume from the state that never got a file.
+    /// Removes a volume from the state that never got a file. Any other volume stays as it was.
     private mutating func drop(_ id: VolumeID, because cause: String, _ entry: PoolEntry) {
         guard let volume = volumes[id] else { return }
+        guard !volume.wasReady else { return resized(id, to: nil, entry) }
         remove(volume)
         note(entry, volume, .volumeDeleted, "\(volume.subject) was not created. \(cause)")
     }

@@ -110,6 +110,15 @@ extension PoolState {
         case .approve(let isApproved): try approve(volume, isApproved, entry)
         case .rename(let name): try rename(volume, to: name, entry)
         case .assign(let group): try assign(volume, to: try existingGroup(group), entry)
+        case .adoptFile:
+            try requireIdle(volume)
+            try requireRoomForJob()
+            var adopted = volume
+            adopted.state = .making(newTask)
+            store(adopted)
+            return beginJob(
+                .createVolume, about: .volume(volume.id), named: volume.name.text, volume.owners,
+                [.make(volume.id, .adopted(file: volume.file))], entry)
         case .delete: return try delete(volume, entry)
         }
         return .none

@@ -367,7 +367,7 @@ function Repositories({ view, canApprove }) {
                   <span>
                     ${repository.location}, on ${repository.servers.join(", ") || "no server"}
                   </span>
-                  ${repository.capacityMiB > 0 && html`
+                  ${repository.allocatedMiB !== undefined && html`
                     <span>
                       ${size(repository.allocatedMiB)} allocated: ${percent(repository.allocatedMiB / repository.capacityMiB)} of at most${" "}
                       ${repository.overcommitPercent} %

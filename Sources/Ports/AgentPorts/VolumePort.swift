@@ -97,6 +97,8 @@ package struct UnusableFile: Hashable, Sendable {
         case badName
         case unreadableFolder
         case deepFolder
+        /// A folder that is a repository of its own.
+        case repository
     }
 
     /// The path in the repository. Control characters are replaced.
@@ -159,9 +161,12 @@ package struct DiskTarget: Hashable, Sendable {
     package var file: String?
     /// Whether the last component of the path is a symbolic link.
     package var isLink = false
-    package var hasHardLinks = false
+    /// Whether it has hard links, or is a single file that was mounted here.
+    package var hasOtherNames = false
     /// Whether another pool owns the repository.
     package var isOfOtherPool = false
+    /// The volume of this pool that the file's note names.
+    package var volume: UniqueIdentifier?
 
     package init() {}
 }

@@ -53,10 +53,16 @@ struct DiskGuard: Sendable {
         try await report(claims, of: machine)
     }
 
-    /// The pool learns only after some seconds that another pool has taken a repository over.
+    /// The pool learns only after some seconds that another pool has taken a repository over, and never that a backup was restored.
     private func requireOwnRepositories(_ disks: [MachineDisk], _ targets: [String: DiskTarget], _ state: PoolState)
         async throws(VolumeError)
     {
+        for path in disks.map(\.path) {
+            guard let volume = state.volumes.at(path), let target = targets[path], !target.isLink,
+                target.volume ?? volume.label.identity != volume.label.identity
+            else { continue }
+            throw VolumeError(.other, "\(path) is the file of an earlier disk with the same name. Look at it with `ovm storage check`.")
+        }
         let written = disks.filter(\.access.isWritten).map(\.path)
         var lost = written.first { targets[$0]?.isOfOtherPool == true }
         let places = written.map { state.volumes.at($0).flatMap { state.repositories[$0.repository]?.place } }
@@ -132,7 +138,7 @@ struct DiskGuard: Sendable {
         let targets = targets.filter { path, target in
             guard state.volumes.at(path) != nil else { return true }
             // LVM makes a link for each logical volume.
-            return target.file != nil && (target.isLink || target.hasHardLinks)
+            return target.file != nil && (target.isLink || target.hasOtherNames)
         }
         guard !targets.isEmpty else { return [] }
         let candidates = try await volumes.targets(of: candidates(for: Array(targets.values), in: state), on: server)
@@ -148,15 +154,15 @@ struct DiskGuard: Sendable {
 
     /// The paths of the volumes that a target could be without showing it: as a device, a hard link, or in another mount of a folder.
     private func candidates(for targets: [DiskTarget], in state: PoolState) -> [String] {
-        let (hasDevices, hasHardLinks) = (targets.contains { $0.file == nil }, targets.contains(where: \.hasHardLinks))
+        let (hasDevices, hasOtherNames) = (targets.contains { $0.file == nil }, targets.contains(where: \.hasOtherNames))
         let names = Set(targets.filter { $0.repository == nil }.compactMap(\.file))
         return state.repositories.values.flatMap { repository -> [String] in
             let (place, isThin) = (repository.place, repository.place.kind == .thinPool)
-            guard state.servers[server]?.sees(place.identity) == true, isThin ? hasDevices : hasHardLinks || !names.isEmpty else {
+            guard state.servers[server]?.sees(place.identity) == true, isThin ? hasDevices : hasOtherNames || !names.isEmpty else {
                 return []
             }
             let files = state.volumes.of(repository.id).compactMap { state.volumes[$0]?.file }
-            return files.filter { isThin || hasHardLinks || names.contains(String($0.split(separator: "/").last ?? "")) }.map(place.path)
+            return files.filter { isThin || hasOtherNames || names.contains(String($0.split(separator: "/").last ?? "")) }.map(place.path)
         }
     }
 

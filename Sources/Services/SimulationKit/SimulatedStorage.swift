@@ -73,11 +73,12 @@ struct SimulatedStorage {
     /// - Returns: the size of the volume if one of these attempts has finished it.
     mutating func begin(_ place: VolumePlace, as attempt: StorageAttempt, forgets: Bool) -> StorageOperationResult? {
         let path = place.path
+        if !forgets { discard(path, of: attempt.job) }
         if let file = files[path] {
             return file.job == attempt.job && file.volume == place.label.identity
                 ? .done(StorageFindings(size: file.size)) : .failed(cause: "\(path) exists already. Choose another name.")
         }
-        if !forgets { discard(path, of: attempt.job) }
+
         return nil
     }
 

@@ -122,11 +122,12 @@ struct UploadTests {
 
         let full = try await patch(path, [1], at: 0)
         try await storage.end(task.number)
-        let ended = try await patch(path, [1], at: 0)
+        let (ended, last) = (try await patch(path, [1], at: 0), try await patch(path, [], at: 4))
         let unknown = try await patch("/v1/uploads/1", [1], at: 0)
 
         #expect(full.status == 507 && full.problem?.cure == "Delete volumes there.")
-        #expect(ended.status == 410 && ended.text.contains("has already ended"))
+        // A tus client asks for the offset once more after its last byte.
+        #expect(ended.status == 409 && last.status == 204)
         #expect(unknown.status == 404)
     }
 

@@ -14,6 +14,7 @@ struct DiskResolver {
     private let here: String
     private let pool: PoolID
     private let system: String
+    private lazy var mounted = MountTable().mounted
     /// Most disks are in a few folders.
     private var folders:
         [Substring: (repository: (folder: Substring, identity: UniqueIdentifier, file: RepositoryMarker)?, isOnNetwork: Bool)] = [:]
@@ -37,7 +38,7 @@ struct DiskResolver {
         }
         var target = DiskTarget()
         switch status.st_mode & S_IFMT {
-        case S_IFREG: target = file(at: real, status)
+        case S_IFREG: target = try file(at: real, status)
         case S_IFBLK: target.parts = try parts(ofDevice: "\(system)/dev/block/\(status.deviceNumber)", &target, depth: depth)
         default: return nil
         }
@@ -47,7 +48,7 @@ struct DiskResolver {
     }
 
     /// All clients of a file server see the same number of an inode.
-    private mutating func file(at real: String, _ status: stat) -> DiskTarget {
+    private mutating func file(at real: String, _ status: stat) throws(StorageStop) -> DiskTarget {
         let slash = real.lastIndex(of: "/") ?? real.startIndex
         let (folder, name) = (real[..<slash], String(real[slash...].dropFirst()))
         let facts =
@@ -57,18 +58,20 @@ struct DiskResolver {
             )
         folders[folder] = facts
         var target = DiskTarget()
-        (target.file, target.hasHardLinks) = (name, status.st_nlink > 1)
+        (target.file, target.hasOtherNames) = (name, status.st_nlink > 1 || mounted.contains(real))
         let inode = DiskPart("inode \(status.st_ino)")
         target.parts = [DiskPart("\(here) device \(status.st_dev) \(inode.text)")]
         if let repository = facts.repository {
             target.isOfOtherPool = !repository.file.belongs(to: pool)
+            let note = try OpenFolder.open(String(folder))?.note(VolumeNote.name(for: name))
+            if note?.pool == pool.description { target.volume = note?.label?.identity }
             (target.repository, target.file) = (repository.identity, String(real.utf8.dropFirst(repository.folder.utf8.count + 1)))
             target.parts += [
                 DiskPart("repository \(repository.identity) \(inode.text)"), inode.inner(name).inner("\(repository.identity)"),
             ]
         } else if facts.isOnNetwork {
             // Nobody knows which file server this is, so it may be any file with this number and this name.
-            target.parts.append(target.hasHardLinks ? inode : inode.inner(name))
+            target.parts.append(target.hasOtherNames ? inode : inode.inner(name))
         } else {
             target.parts.append(inode.inner(name).inner("\(here) device \(status.st_dev)"))
         }

@@ -83,6 +83,8 @@ extension FolderEngine {
             guard try folder.status(of: draft.text)?.inode == status.inode else { continue }
             try folder.move(DraftName(location.name, draft.attempt, .note).text, to: VolumeNote.name(for: location.name))
         }
+        // The name is taken, so no draft of this task can get it any more.
+        for draft in drafts { try folder.remove(draft.text) }
         guard status.isFile, let note = try location.note(), note.names(label, of: pool), note.job == job.number else {
             throw .other(
                 """
@@ -90,7 +92,6 @@ extension FolderEngine {
                 `ovm storage check`.
                 """)
         }
-        for draft in drafts { try folder.remove(draft.text) }
         try folder.sync()
         return StorageFindings(size: Mebibytes(roundingUp: status.bytes), digest: note.sha256.flatMap(SHA256Digest.init(hexadecimal:)))
     }

@@ -36,7 +36,11 @@ extension FolderEngine {
                     survey.addUnusable(prefix + Self.printable(name), .unreadableFolder)
                     continue
                 }
-                if let inner { try look(in: inner, prefix: "\(prefix)\(name)/", depth: depth + 1, &survey) }
+                if try inner?.status(of: RepositoryMarker.name) != nil {
+                    survey.addUnusable(prefix + name, .repository)
+                } else if let inner {
+                    try look(in: inner, prefix: "\(prefix)\(name)/", depth: depth + 1, &survey)
+                }
             } else {
                 survey.addUnusable(prefix + Self.printable(name), Self.fault(of: name, status))
             }

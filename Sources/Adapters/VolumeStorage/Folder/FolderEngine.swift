@@ -84,9 +84,7 @@ struct FolderEngine: FileEngine {
             return marker.file.pool == nil ? try takeOver(isKnown: false, as: attempt) : marker.identity
         }
         try HostFolders.requireMounted(place.location, table: settings.mountTable)
-        if let outer = Self.repository(around: (HostFolders.realPath(place.location) ?? "")[...]), !outer.file.belongs(to: pool) {
-            throw .owned(String(outer.folder), by: outer.file.pool ?? "")
-        }
+        try requireOutsideOfRepositories(root)
         let draft = Self.markerDraft()
         try root.write(SmallDocument.encode(RepositoryMarker(identity: place.identity.description, pool: pool.description)), to: draft)
         for name in Self.kinds + [Self.binName] { _ = try root.folder(name, make: true) }
@@ -97,6 +95,15 @@ struct FolderEngine: FileEngine {
         guard let marker = try Self.marker(of: root) else { return place.identity }
         guard marker.file.belongs(to: pool) else { throw .owned(place.location, by: marker.file.pool ?? "") }
         return marker.identity
+    }
+
+    /// The files of an outer repository would become volumes a second time. Another file system that is mounted there has none of them.
+    private func requireOutsideOfRepositories(_ root: OpenFolder) throws(StorageStop) {
+        guard let outer = Self.repository(around: (HostFolders.realPath(place.location) ?? "")[...]) else { return }
+        guard outer.file.belongs(to: pool) else { throw .owned(String(outer.folder), by: outer.file.pool ?? "") }
+        var (inner, around) = (stat(), stat())
+        guard fstat(root.descriptor, &inner) == 0, stat(String(outer.folder), &around) == 0, inner.st_dev == around.st_dev else { return }
+        throw .other("\(place.location) is a folder of the repository at \(outer.folder). Use that one: `ovm storage ls` shows its name.")
     }
 
     /// Two pools can have tasks with the same number.
@@ -175,6 +182,8 @@ struct FolderEngine: FileEngine {
         guard let location = try find(file), let file = try location.folder.open(location.name, O_RDONLY) else { throw missing(file) }
         return file
     }
+
+    func note(of file: String) throws(StorageStop) -> VolumeNote? { try find(file)?.note() }
 
     func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
         guard let location = try find(volume.file), let file = try location.folder.open(location.name, O_RDONLY) else {

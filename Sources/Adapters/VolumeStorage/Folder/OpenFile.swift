@@ -68,6 +68,7 @@ final class OpenFile: Sendable {
 /// The properties of a file that the engines use.
 struct FileStatus: Hashable, Sendable {
     let inode: UInt64
+    let linkCount: UInt64
     let isFile: Bool
     let isFolder: Bool
     let isLink: Bool
@@ -80,6 +81,7 @@ struct FileStatus: Hashable, Sendable {
 
     init(_ status: stat) {
         inode = UInt64(status.st_ino)
+        linkCount = UInt64(status.st_nlink)
         isFile = status.st_mode & S_IFMT == S_IFREG
         isFolder = status.st_mode & S_IFMT == S_IFDIR
         isLink = status.st_mode & S_IFMT == S_IFLNK

@@ -1,3 +1,4 @@
+import AgentPorts
 import Glibc
 
 /// An open folder of a repository. Its functions take single names and follow no links, so they reach no file outside of the repository.
@@ -136,7 +137,15 @@ final class OpenFolder: Sendable {
 
     /// Writes a small file to the disk under a temporary name, and then gives it its name. Replaces a former file.
     func replace(_ name: String, with bytes: [UInt8], by draft: String) throws(StorageStop) {
-        try write(bytes, to: draft)
+        do throws(StorageStop) { try write(bytes, to: draft) } catch {
+            try remove(draft)
+            // A full file system still has the block of the former file.
+            guard error.failure.kind == .full, bytes.count <= 4_096, try status(of: name)?.linkCount == 1, let file = try open(name, O_RDWR)
+            else { throw error }
+            try file.write(bytes)
+            try file.setLength(Int64(bytes.count))
+            return try file.sync()
+        }
         try move(draft, to: name)
     }
 

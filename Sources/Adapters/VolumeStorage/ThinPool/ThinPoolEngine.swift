@@ -137,11 +137,11 @@ struct ThinPoolEngine: StorageEngine {
 
     func begin(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings? {
         let (file, volumes) = (volume.file, try volumes(for: volume.file))
-        if let findings = try finished(volume, attempt.job, volumes) { return findings }
+
         let drafts = volumes.compactMap { DraftName($0.name) }.filter { $0.volume == file && $0.attempt.job == attempt.job }
         guard drafts.allSatisfy({ $0.attempt.number <= attempt.number }) else { throw .cancelled }
         for draft in drafts { try remove(draft.text) }
-        return nil
+        return try finished(volume, attempt.job, volumes)
     }
 
     private func finished(_ wanted: VolumePlace, _ job: TaskID, _ volumes: [LogicalVolumes.Volume]) throws(StorageStop) -> StorageFindings?
@@ -250,6 +250,8 @@ struct ThinPoolEngine: StorageEngine {
         _ = try require(file)
         return try openDevice(file, O_RDONLY)
     }
+
+    func note(of file: String) throws(StorageStop) -> VolumeNote? { try require(file).note }
 
     func adopt(_ volume: VolumePlace, as attempt: StorageAttempt) throws(StorageStop) -> StorageFindings {
         let found = try require(volume.file)

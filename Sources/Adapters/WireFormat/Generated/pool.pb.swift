@@ -2758,6 +2758,14 @@ nonisolated struct WireVolumeRequest: Sendable {
     set {request = .group(newValue)}
   }
 
+  var adoptFile: Bool {
+    get {
+      if case .adoptFile(let v)? = request {return v}
+      return false
+    }
+    set {request = .adoptFile(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -2766,6 +2774,7 @@ nonisolated struct WireVolumeRequest: Sendable {
     case delete(Bool)
     case name(String)
     case group(String)
+    case adoptFile(Bool)
 
   }
 
@@ -11394,7 +11403,7 @@ nonisolated extension WireCreateVolume: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".VolumeRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{3}resize_mebibytes\0\u{1}approve\0\u{1}delete\0\u{1}name\0\u{1}group\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}volume\0\u{3}resize_mebibytes\0\u{1}approve\0\u{1}delete\0\u{1}name\0\u{1}group\0\u{3}adopt_file\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11443,6 +11452,14 @@ nonisolated extension WireVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._M
           self.request = .group(v)
         }
       }()
+      case 7: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .adoptFile(v)
+        }
+      }()
       default: break
       }
     }
@@ -11476,6 +11493,10 @@ nonisolated extension WireVolumeRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     case .group?: try {
       guard case .group(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    }()
+    case .adoptFile?: try {
+      guard case .adoptFile(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
     }()
     case nil: break
     }

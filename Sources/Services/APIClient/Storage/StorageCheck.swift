@@ -94,16 +94,10 @@ extension RepositoryText {
         }
         for file in repository.files where file.isAtOdds {
             let volume = file.volume ?? ""
-            if let expected = file.expectedMiB {
-                lines.append(
-                    "\(file.file) has \(file.bytes) bytes, but \"\(volume)\" should have \(expected) MiB. "
-                        + "The file may be from another time.")
-            }
-            if file.note != "own" {
-                lines.append(
-                    "The pool did not make \(file.file) for \"\(volume)\". Check its content. To use it, run "
-                        + "`ovm disk rm \(volume)`, which keeps the file, and then `\(adopt) --file \(file.file.shellWord)`.")
-            }
+            let fault =
+                file.expectedMiB.map { "\(file.file) has \(file.bytes) bytes, but \"\(volume)\" should have \($0) MiB." }
+                ?? "The pool did not make \(file.file) for \"\(volume)\"."
+            lines.append("\(fault) If the file has the right content, run `\(adopt) --file \(file.file.shellWord)`.")
         }
         return lines
     }

@@ -24,6 +24,8 @@ struct AdoptionPlan: Sendable {
         case template(OracleRepository.Machine)
         case machine(OracleRepository.Machine)
         case described(DescribedObject)
+        /// A volume of the pool, whose file has another note or another size.
+        case file(of: VolumeID)
     }
 
     struct Step: Sendable {
@@ -51,6 +53,9 @@ struct AdoptionPlan: Sendable {
                 path, "The file has the format \(format.rawValue), but the pool's disks are raw. Convert it with `ovm disk import`.")
         }
         guard !leaveOutIfBlocked(file, state) else { return }
+        if let volume = state.volume(atPathOnServers: repository.place.path(of: file.file)) {
+            return add(volume.kind == .iso ? .iso : .disk, file.file, volume.name.text, .file(of: volume.id))
+        }
         let isImage = file.file.lowercased().hasSuffix(".iso")
         var present = OracleRepository.Present(of: repository, state)
         add(present.volume(.init(path: file.file, bytes: file.bytes)), isImage ? .iso : .disk, isImage ? .iso : .disk)
@@ -112,6 +117,7 @@ struct AdoptionPlan: Sendable {
         case .special: "It is not a regular file."
         case .badName: "Its name has control characters (shown as ?), or is too long. Rename the file, then try again."
         case .unreadableFolder: "The agent cannot open this folder. Check the folder's permissions."
+        case .repository: "This folder is a repository of its own."
         case .deepFolder: "This folder is nested too deeply."
         }
     }
@@ -173,6 +179,7 @@ struct AdoptionPlan: Sendable {
     func command(for wish: Wish, _ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
         switch wish {
         case .described(let object): return try object.command(review)
+        case .file(let volume): return .volume(.numbered(volume), .adoptFile)
         case .volume(let volume, let kind): return .createVolume(try definition(of: volume, kind))
         case .template(let template):
             // As in every template, the identity of the original and its media are left out.
