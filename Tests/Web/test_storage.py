@@ -111,6 +111,7 @@ def test_import(tab, pool, tmp_path):
     dialog.locator("input[type=file]").set_input_files(image)
     dialog.get_by_role("button", name="Upload").click()
     page.get_by_role("button", name="Make a disk").click()
+    dialog.get_by_label("Use it as raw data").check()
     dialog.get_by_role("button", name="Create").click()
     expect(page.get_by_role("row", name=re.compile("^old-disk Ready 1 MiB"))).to_be_visible()
     page.get_by_role("button", name="Delete old", exact=True).click()
