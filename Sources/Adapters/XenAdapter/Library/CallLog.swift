@@ -18,7 +18,8 @@ final class CallLog: Sendable {
         guard level >= Int32(XTL_ERROR.rawValue) else { return }
         let line = Self.readable(text)
         lines.withLock { lines in
-            if lines.first == nil { lines.first = line } else { lines.last = line }
+            // Before the words of a hotplug script, libxl reports only its exit status.
+            if lines.first == nil || line.hasPrefix("script: ") { lines.first = line } else { lines.last = line }
         }
     }
 
