@@ -167,8 +167,8 @@ test-api: build deps-api ## Test logins with a real provider, and the query port
 
 pages: ## Fetch the libraries of the web UI (from PyPI and Debian), and pack it for the next build of the program
 	@Deploy/install-packages.sh pages
-	@Sources/Pages/fetch-parts.sh
-	@Sources/Pages/pack.py
+	@Sources/WebUI/fetch-parts.sh
+	@Sources/WebUI/pack.py
 
 deps-web: ## Install Chromium (as root), and Playwright and axe into .build/web
 	@Deploy/install-packages.sh browser

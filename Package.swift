@@ -48,17 +48,17 @@ func dependencies(_ names: [String]) -> [Target.Dependency] {
     names.map { products[$0] ?? Target.Dependency(stringLiteral: $0) }
 }
 
-/// A module in the folder `Sources/<floor>/<name>`. It may import only the modules and products in `mayImport`.
+/// A module in the folder `Sources/<layer>/<name>`. It may import only the modules and products in `mayImport`.
 ///
 /// `DESIGN.md` is excluded, so the build warns if a module has none.
-func room(
-    _ name: String, floor: String, mayImport: [String] = [], exclude: [String] = [], resources: [Resource] = [],
+func module(
+    _ name: String, layer: String, mayImport: [String] = [], exclude: [String] = [], resources: [Resource] = [],
     settings: [SwiftSetting] = []
 ) -> Target {
     .target(
         name: name,
         dependencies: dependencies(mayImport),
-        path: "Sources/\(floor)/\(name)",
+        path: "Sources/\(layer)/\(name)",
         exclude: ["DESIGN.md"] + exclude,
         resources: resources,
         swiftSettings: strict + settings
@@ -73,21 +73,21 @@ func tests(of name: String, alsoImport: [String] = [], exclude: [String] = [], s
 }
 
 let core: [Target] = [
-    room("PoolModel", floor: "Core", settings: fast),
-    room("RaftCore", floor: "Core", mayImport: ["PoolModel", "DequeModule"], settings: fast),
-    room("Placement", floor: "Core", mayImport: ["PoolModel"], settings: fast),
-    room("MachineLifecycle", floor: "Core", mayImport: ["PoolModel"], settings: fast),
-    room(
-        "PoolStateMachine", floor: "Core", mayImport: ["PoolModel", "Placement", "MachineLifecycle", "DequeModule"], settings: fast),
-    room("VMConfigFile", floor: "Core", settings: fast),
-    room(
-        "AgentCore", floor: "Core", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
+    module("PoolModel", layer: "Core", settings: fast),
+    module("RaftCore", layer: "Core", mayImport: ["PoolModel", "DequeModule"], settings: fast),
+    module("Placement", layer: "Core", mayImport: ["PoolModel"], settings: fast),
+    module("MachineLifecycle", layer: "Core", mayImport: ["PoolModel"], settings: fast),
+    module(
+        "PoolStateMachine", layer: "Core", mayImport: ["PoolModel", "Placement", "MachineLifecycle", "DequeModule"], settings: fast),
+    module("VMConfigFile", layer: "Core", settings: fast),
+    module(
+        "AgentCore", layer: "Core", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
         settings: fast),
 ]
 
 let ports: [Target] = [
-    room("AgentPorts", floor: "Ports", mayImport: ["PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"]),
-    room("APIDocuments", floor: "Ports"),
+    module("AgentPorts", layer: "Ports", mayImport: ["PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"]),
+    module("APIDocuments", layer: "Ports"),
 ]
 
 let adapters: [Target] = [
@@ -95,35 +95,35 @@ let adapters: [Target] = [
     .systemLibrary(name: "CSQLite", path: "Sources/C/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
     .systemLibrary(name: "CZlib", path: "Sources/C/CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CXenLight", path: "Sources/C/CXenLight", providers: [.apt(["libxen-dev"])]),
-    room("EventLoops", floor: "Adapters", mayImport: ["NIOCore"]),
+    module("EventLoops", layer: "Adapters", mayImport: ["NIOCore"]),
     .systemLibrary(name: "CLinuxFiles", path: "Sources/C/CLinuxFiles"),
     .systemLibrary(name: "CLinuxClock", path: "Sources/C/CLinuxClock"),
     .target(name: "CPages", path: "Sources/C/CPages"),
-    room("SystemBasics", floor: "Adapters", mayImport: ["CLinuxFiles"]),
-    room("WebPages", floor: "Adapters", mayImport: ["CPages", "OpenSSLTransport", "PoolModel"]),
-    room("OpenSSLTransport", floor: "Adapters", mayImport: ["COpenSSL", "PoolModel", "NIOCore", "NIOTLS"]),
-    room(
-        "WireFormat", floor: "Adapters",
+    module("SystemBasics", layer: "Adapters", mayImport: ["CLinuxFiles"]),
+    module("WebPages", layer: "Adapters", mayImport: ["CPages", "OpenSSLTransport", "PoolModel"]),
+    module("OpenSSLTransport", layer: "Adapters", mayImport: ["COpenSSL", "PoolModel", "NIOCore", "NIOTLS"]),
+    module(
+        "WireFormat", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore", "SwiftProtobuf", "DequeModule"],
         exclude: ["Schema"]),
-    room(
-        "SQLiteStorage", floor: "Adapters",
+    module(
+        "SQLiteStorage", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "RaftCore", "AgentCore", "CSQLite", "CoreMetrics", "NIOConcurrencyHelpers"]),
-    room("ConsoleStreams", floor: "Adapters", mayImport: ["AgentPorts", "OpenSSLTransport", "NIOCore", "NIOWebSocket"]),
-    room(
-        "SimulatedHost", floor: "Adapters",
+    module("ConsoleStreams", layer: "Adapters", mayImport: ["AgentPorts", "OpenSSLTransport", "NIOCore", "NIOWebSocket"]),
+    module(
+        "SimulatedHost", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "AgentCore", "VMConfigFile", "ConsoleStreams", "NIOCore", "NIOPosix"]),
-    room("ServerEnvironment", floor: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics"]),
-    room("PrometheusMetrics", floor: "Adapters", mayImport: ["AgentPorts", "CoreMetrics"]),
-    room("UsageRecords", floor: "Adapters", mayImport: ["AgentCore", "AgentPorts", "PoolModel"]),
-    room(
-        "VolumeStorage", floor: "Adapters",
+    module("ServerEnvironment", layer: "Adapters", mayImport: ["AgentPorts", "AgentCore", "PoolModel", "SystemBasics"]),
+    module("PrometheusMetrics", layer: "Adapters", mayImport: ["AgentPorts", "CoreMetrics"]),
+    module("UsageRecords", layer: "Adapters", mayImport: ["AgentCore", "AgentPorts", "PoolModel"]),
+    module(
+        "VolumeStorage", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "DiskImages", "CLinuxFiles"]),
-    room(
-        "DiskImages", floor: "Adapters",
+    module(
+        "DiskImages", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics"]),
-    room(
-        "XenAdapter", floor: "Adapters",
+    module(
+        "XenAdapter", layer: "Adapters",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "ConsoleStreams", "CXenLight", "Logging",
             "NIOCore", "NIOPosix", "SystemBasics",
@@ -131,20 +131,20 @@ let adapters: [Target] = [
 ]
 
 let services: [Target] = [
-    room(
-        "AgentRuntime", floor: "Services",
+    module(
+        "AgentRuntime", layer: "Services",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "WireFormat", "EventLoops", "OpenSSLTransport",
             "ConsoleStreams", "Logging", "NIOCore", "NIOPosix", "CoreMetrics",
         ]),
-    room(
-        "PeerNetworking", floor: "Services",
+    module(
+        "PeerNetworking", layer: "Services",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "WireFormat", "OpenSSLTransport", "ConsoleStreams", "Logging", "NIOCore",
             "NIOPosix", "NIOTLS", "CoreMetrics",
         ]),
-    room(
-        "APIServer", floor: "Services",
+    module(
+        "APIServer", layer: "Services",
         mayImport: [
             "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
             "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics",
@@ -153,32 +153,32 @@ let services: [Target] = [
         ],
         // An asynchronous call then runs where its caller runs, which saves changes of the thread.
         settings: [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
-    room(
-        "APIClient", floor: "Services",
+    module(
+        "APIClient", layer: "Services",
         mayImport: [
             "AgentPorts", "PoolModel", "APIDocuments", "VMConfigFile", "OpenSSLTransport", "ConsoleStreams", "NIOCore", "NIOPosix",
             "NIOHTTP1", "NIOTLS",
             "NIOFoundationEssentialsCompat", "SystemBasics",
         ]),
-    room(
-        "OpenIDConnect", floor: "Services",
+    module(
+        "OpenIDConnect", layer: "Services",
         mayImport: [
             "APIClient", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "OpenSSLTransport", "Logging", "NIOCore",
         ]),
-    room(
-        "PoolSetup", floor: "Services",
+    module(
+        "PoolSetup", layer: "Services",
         mayImport: [
             "APIClient", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "RaftCore", "ServerEnvironment", "OpenSSLTransport",
             "NIOCore", "NIOPosix", "NIOHTTP1",
         ]),
-    room(
-        "ServerDoctor", floor: "Services",
+    module(
+        "ServerDoctor", layer: "Services",
         mayImport: [
             "APIClient", "AgentPorts", "APIDocuments", "PoolModel", "ServerEnvironment", "DiskImages", "VolumeStorage", "CLinuxClock",
             "Logging", "NIOCore", "NIOPosix", "NIOHTTP1",
         ]),
-    room(
-        "SimulationKit", floor: "Services",
+    module(
+        "SimulationKit", layer: "Services",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "Placement", "WireFormat", "SimulatedHost",
             "DequeModule",

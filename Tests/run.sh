@@ -21,7 +21,7 @@ beside() {
 beside computing "$computing"
 beside waiting "$waiting"
 web=.build/web/bin/pytest
-if [ -x $web ] && [ -f Sources/Pages/packed/digest.h ]; then
+if [ -x $web ] && [ -f Sources/WebUI/packed/digest.h ]; then
   OVM=$1/ovm timeout 1800 $web -q -rfEs -p no:cacheprovider Tests/Web >"$logs/web" 2>&1 &
   processes+=($!)
 else

@@ -6,7 +6,7 @@ import Testing
 @Suite("Automatic starts as text for people")
 struct AutostartTextTests {
     private static func machine(
-        _ name: String, _ status: String = "PoweredOff", cause: String? = nil, obstacle: String? = nil
+        _ name: String, _ status: String = "PoweredOff", cause: String? = nil, blockedReason: String? = nil
     ) -> MachineDocument {
         MachineDocument(
             name: name, id: 2, uuid: "u", status: status, cause: cause, intent: "running", server: nil, epoch: 1,
@@ -14,12 +14,12 @@ struct AutostartTextTests {
                 domainType: "pv", memoryMiB: 64, virtualCPUs: 1, interfaces: [], diskPaths: [], newImageMiB: 0, maximumMemoryMiB: 64,
                 maximumVirtualCPUs: 1, onPowerOff: "destroy", onReboot: "restart", onCrash: "destroy"),
             preferredServers: [], tagCount: 0, task: nil, configuration: nil, operations: ["start"], startOrder: 1, startDelaySeconds: 90,
-            obstacle: obstacle)
+            blockedReason: blockedReason)
     }
 
     @Test("the list marks machines that should run, and has a column with the causes only if there are some")
     func lists() {
-        let waiting = Self.machine("db01", obstacle: "It starts in a moment.")
+        let waiting = Self.machine("db01", blockedReason: "It starts in a moment.")
         let usual = MachineText.table(of: [Self.machine("web01")]).text
         let lines = MachineText.table(of: [waiting, Self.machine("web01")]).text.split(separator: "\n")
 
@@ -31,7 +31,7 @@ struct AutostartTextTests {
 
     @Test("a machine whose automatic start was given up is not waiting")
     func marksGivenUp() {
-        let failed = Self.machine("db01", "Error", obstacle: "The automatic start failed 3 times.")
+        let failed = Self.machine("db01", "Error", blockedReason: "The automatic start failed 3 times.")
 
         #expect(MachineText.table(of: [failed]).text.contains("Error, automatic start failed"))
     }
@@ -48,8 +48,8 @@ struct AutostartTextTests {
             MachineText.properties(of: machine).text(in: TextStyle()).split(separator: "\n").map(String.init)
         }
 
-        let waiting = lines(Self.machine("db01", cause: "Server alpha was powered off.", obstacle: "There is no room."))
-        let failed = lines(Self.machine("db01", "Error", cause: "It failed.", obstacle: "It failed."))
+        let waiting = lines(Self.machine("db01", cause: "Server alpha was powered off.", blockedReason: "There is no room."))
+        let failed = lines(Self.machine("db01", "Error", cause: "It failed.", blockedReason: "It failed."))
 
         #expect(waiting.contains("status             PoweredOff, waiting to start"))
         #expect(waiting.contains("not started yet    There is no room."))

@@ -9,10 +9,10 @@ struct DeclarationTextTests {
         let none = ResourcesDocument(memoryMiB: 0, virtualCPUs: 0, networkKbps: 0)
         return ServerDocument(
             id: 3, name: "charlie", roles: ["vm"], status: status, isMaster: false, isReachable: isReachable, inMaintenance: false,
-            peerAddress: "127.0.0.1:1", queryAddress: "127.0.0.1:2", key: "",
+            peerAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:2", key: "",
             session: status == "joining" ? nil : SessionDocument(number: 4, boot: "b", agentVersion: "1", isOpen: true), facts: nil,
             capacity: none, free: none, machineCount: machines.count, joinedAt: APITime(milliseconds: 0),
-            machines: machines.map { PlacedMachineDocument(name: $0, status: "Unknown", obstacle: nil) })
+            machines: machines.map { PlacedMachineDocument(name: $0, status: "Unknown", blockedReason: nil) })
     }
 
     private static let loss = EventDocument(
@@ -60,7 +60,7 @@ struct DeclarationTextTests {
     @Test("at most eight machines are named")
     func shortensList() {
         var dead = Self.server("dead")
-        dead.obstacle = "Remove it."
+        dead.blockedReason = "Remove it."
         let result = DeclarationText.result(Self.server(machines: (1...10).map { "web\($0)" }), dead)
 
         #expect(result.hasPrefix("charlie was declared dead. ") && result.hasSuffix(" Remove it."))

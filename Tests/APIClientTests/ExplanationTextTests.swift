@@ -5,9 +5,9 @@ import Testing
 
 @Suite("Placement decisions as text")
 struct ExplanationTextTests {
-    private static func check(chosen: String?, isLive: Bool = true, obstacle: String? = nil) -> String {
+    private static func check(chosen: String?, isLive: Bool = true, blockedReason: String? = nil) -> String {
         let document = MigrationCheckDocument(
-            machine: "web01", from: "alpha", chosen: chosen, isLive: isLive, obstacle: obstacle, servers: [])
+            machine: "web01", from: "alpha", chosen: chosen, isLive: isLive, blockedReason: blockedReason, servers: [])
         return ExplanationText.text(of: document).text.split(separator: "\n").last.map(String.init) ?? ""
     }
 
@@ -18,15 +18,15 @@ struct ExplanationTextTests {
             Self.check(chosen: "beta", isLive: false)
                 == "web01 can migrate from alpha to beta, but the guest would be paused for the whole migration.")
         #expect(Self.check(chosen: nil) == "web01 cannot migrate, for the reasons in the table.")
-        #expect(Self.check(chosen: "beta", obstacle: "It is Unknown.") == "web01 cannot migrate now. It is Unknown.")
+        #expect(Self.check(chosen: "beta", blockedReason: "It is Unknown.") == "web01 cannot migrate now. It is Unknown.")
     }
 
     @Test("a check for an unsuitable server does not deny that other servers fit")
     func requestedServer() {
         var check = MigrationCheckDocument(
-            machine: "web01", from: "alpha", chosen: nil, isLive: true, obstacle: nil,
+            machine: "web01", from: "alpha", chosen: nil, isLive: true, blockedReason: nil,
             servers: [ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)])
-        check.cure = "Choose beta."
+        check.remedy = "Choose beta."
 
         #expect(
             ExplanationText.text(of: check).note
@@ -42,7 +42,8 @@ struct ExplanationTextTests {
         ]
         func warnings(to target: String) -> [String] {
             ExplanationText.warnings(
-                of: MigrationCheckDocument(machine: "web01", from: "alpha", chosen: target, isLive: true, obstacle: nil, servers: servers))
+                of: MigrationCheckDocument(
+                    machine: "web01", from: "alpha", chosen: target, isLive: true, blockedReason: nil, servers: servers))
         }
 
         #expect(warnings(to: "beta") == ["Warning for the migration of web01: beta does not satisfy the soft rule \"apart\"."])
@@ -53,7 +54,7 @@ struct ExplanationTextTests {
     func refusedStart() {
         var explanation = ExplanationDocument(machine: "web01", chosen: "beta", servers: [])
         let free = ExplanationText.text(of: explanation).note
-        explanation.obstacle = "It is Unknown. Wait."
+        explanation.blockedReason = "It is Unknown. Wait."
         let lost = ExplanationText.text(of: explanation).note
 
         #expect(free == "web01 would start on beta.")
@@ -64,7 +65,7 @@ struct ExplanationTextTests {
     @Test("no server is marked as chosen for a machine that already runs")
     func marksLaterStart() {
         let server = ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)
-        let explanation = ExplanationDocument(machine: "web01", chosen: "beta", obstacle: "It already runs.", servers: [server])
+        let explanation = ExplanationDocument(machine: "web01", chosen: "beta", blockedReason: "It already runs.", servers: [server])
 
         let text = ExplanationText.text(of: explanation).text
 
@@ -74,7 +75,7 @@ struct ExplanationTextTests {
     @Test("the reasons of the servers are listed once, one line each, before the advice")
     func reasons() {
         var problem = ProblemDocument(
-            .noPlacement, cause: "No server can take virtual machine web01. Server alpha is in maintenance.", cure: "End it.")
+            .noPlacement, cause: "No server can take virtual machine web01. Server alpha is in maintenance.", remedy: "End it.")
         let refusal = RefusalDocument(type: "in-maintenance", message: "alpha is in maintenance.")
         problem.servers = [ServerExplanationDocument(server: "alpha", score: nil, shares: nil, refusal: refusal)]
         let found = ExplanationText.refusalLines(of: problem)

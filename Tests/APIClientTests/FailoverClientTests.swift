@@ -138,7 +138,7 @@ struct FailoverClientTests {
 
         let error = await #expect(throws: ClientError.self) { try await client.send(ClientRequest(.POST, "/v1/vms")) }
 
-        #expect(error == .problem(ProblemDocument(.conflict, cause: "The machine runs.", cure: "Do something.")))
+        #expect(error == .problem(ProblemDocument(.conflict, cause: "The machine runs.", remedy: "Do something.")))
         #expect(error?.exitCode == 1)
         #expect(server.heard.count == 1)
         try await close(client, server)
@@ -157,10 +157,10 @@ struct FailoverClientTests {
     }
 
     @Test("if no master is found before the timeout, the pool is unreachable")
-    func losesPatience() async throws {
+    func losesTimeout() async throws {
         let noMaster = noMaster
         let server = try await StandInServer(pool) { _, _ in noMaster }
-        let client = try client(of: [server]) { $0.patience = .milliseconds(1_500) }
+        let client = try client(of: [server]) { $0.timeout = .milliseconds(1_500) }
 
         let error = await #expect(throws: ClientError.self) { try await client.send(ClientRequest(.POST, "/v1/vms")) }
 
@@ -216,7 +216,7 @@ struct FailoverClientTests {
     func keepsDoubt() async throws {
         let noMaster = noMaster
         let server = try await StandInServer(pool) { _, count in count == 0 ? .hangUp : noMaster }
-        let client = try client(of: [server]) { $0.patience = .milliseconds(1_500) }
+        let client = try client(of: [server]) { $0.timeout = .milliseconds(1_500) }
 
         let error = await #expect(throws: ClientError.self) { try await client.send(.keyed(.POST, "/v1/vms")) }
 
@@ -307,7 +307,7 @@ struct FailoverClientTests {
     }
 
     private static func problem(_ kind: ProblemKind, _ cause: String) -> String {
-        (try? APIJSON.encode(ProblemDocument(kind, cause: cause, cure: "Do something."))).map { String(decoding: $0, as: UTF8.self) }
+        (try? APIJSON.encode(ProblemDocument(kind, cause: cause, remedy: "Do something."))).map { String(decoding: $0, as: UTF8.self) }
             ?? ""
     }
 

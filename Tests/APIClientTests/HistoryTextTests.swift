@@ -69,7 +69,7 @@ struct HistoryTextTests {
                 MachineDocument(
                     name: "web01", id: 2, uuid: "u", status: "Running", cause: nil, intent: "running", server: "alpha", epoch: 1,
                     requirements: needs, preferredServers: [], tagCount: 0, task: nil, configuration: nil, operations: ["suspend"],
-                    suspendsTo: ImageDocument(server: "alpha", sharedRoot: root)))
+                    suspendsTo: SavedStateDocument(server: "alpha", sharedRoot: root)))
         }
 
         #expect(warnings[0] == nil)

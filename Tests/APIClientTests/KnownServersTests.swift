@@ -158,7 +158,7 @@ struct KnownServersTests {
         """#
 
     private static func problem(_ kind: ProblemKind) -> String {
-        (try? APIJSON.encode(ProblemDocument(kind, cause: "No.", cure: "Do."))).map { String(decoding: $0, as: UTF8.self) } ?? ""
+        (try? APIJSON.encode(ProblemDocument(kind, cause: "No.", remedy: "Do."))).map { String(decoding: $0, as: UTF8.self) } ?? ""
     }
 
     private static func list(_ servers: [(name: String, address: String)], key: String) -> String {
@@ -166,7 +166,7 @@ struct KnownServersTests {
         let documents = servers.map { name, address in
             ServerDocument(
                 id: 1, name: name, roles: ["vm"], status: "active", isMaster: false, isReachable: true, inMaintenance: false,
-                peerAddress: "127.0.0.1:1", queryAddress: address, key: key, session: nil, facts: nil, capacity: none, free: none,
+                peerAddress: "127.0.0.1:1", apiAddress: address, key: key, session: nil, facts: nil, capacity: none, free: none,
                 machineCount: 0, joinedAt: APITime(milliseconds: 0))
         }
         return (try? APIJSON.encode(ServerListDocument(servers: documents))).map { String(decoding: $0, as: UTF8.self) } ?? ""

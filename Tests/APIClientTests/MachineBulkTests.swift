@@ -82,7 +82,7 @@ struct MachineBulkTests {
             .answer(status: 200, body: Self.text("web01"))
         } claim: { client, _ in
             func fails(_ refusal: String, towards status: MachineStatus?) async -> Bool {
-                var refused = ProblemDocument(.conflict, cause: "It is so already.", cure: "Do nothing.")
+                var refused = ProblemDocument(.conflict, cause: "It is so already.", remedy: "Do nothing.")
                 refused.refusal = refusal
                 let problem = refused
                 do throws(ClientError) {

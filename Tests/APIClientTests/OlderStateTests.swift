@@ -14,7 +14,7 @@ struct OlderStateTests {
 
     /// A server that finds no master, and whose state has this age.
     private func server(age: String, master: String = "", body: String = "{}") async throws -> StandInServer {
-        let refusal = try String(decoding: APIJSON.encode(ProblemDocument(.noMaster, cause: "No master.", cure: "Wait.")), as: UTF8.self)
+        let refusal = try String(decoding: APIJSON.encode(ProblemDocument(.noMaster, cause: "No master.", remedy: "Wait.")), as: UTF8.self)
         return try await StandInServer(pool) { request, _ in
             request.path.contains("consistency=stale")
                 ? .answer(status: 200, headers: [APIHeader.age: age, APIHeader.master: master], body: body)
@@ -22,9 +22,9 @@ struct OlderStateTests {
         }
     }
 
-    private func client(of servers: KeyValuePairs<String, StandInServer>, patience: Duration = .seconds(1)) throws -> FailoverClient {
+    private func client(of servers: KeyValuePairs<String, StandInServer>, timeout: Duration = .seconds(1)) throws -> FailoverClient {
         var limits = ClientLimits()
-        limits.patience = patience
+        limits.timeout = timeout
         return try FailoverClient(file: pool.file(servers), eventLoopGroup: MultiThreadedEventLoopGroup.singleton, limits: limits)
     }
 
@@ -58,7 +58,7 @@ struct OlderStateTests {
     @Test("if the state is there but a console is not, the reason is shown")
     func showsGatewayError() async throws {
         let problem = String(
-            decoding: try APIJSON.encode(ProblemDocument(.consoleUnreachable, cause: "Server beta is off.", cure: "Start it.")),
+            decoding: try APIJSON.encode(ProblemDocument(.consoleUnreachable, cause: "Server beta is off.", remedy: "Start it.")),
             as: UTF8.self)
         let server = try await StandInServer(pool) { request, _ in
             request.path.contains("consistency=stale")

@@ -89,7 +89,7 @@ struct PoolClientTests {
             .answer(status: 200, body: #"{"servers":[],"next":"a"}"#)
         } claim: { client, _ in
             let cause = "The command read 1000 pages of the list /v1/servers without reaching the last page."
-            await #expect(throws: ClientError.badAnswer(cause: cause, cure: "Report this as a bug in ovm.")) {
+            await #expect(throws: ClientError.badAnswer(cause: cause, remedy: "Report this as a bug in ovm.")) {
                 try await client.servers()
             }
         }
@@ -139,7 +139,7 @@ struct PoolClientTests {
                 + #""servers":{"total":0,"reachable":0,"inMaintenance":0},"machines":{"total":0,"byStatus":{}},"#
                 + #""capacity":{"memoryMiB":0,"virtualCPUs":0,"networkKbps":0},"free":{"memoryMiB":0,"virtualCPUs":0,"networkKbps":0}},"#
                 + #""servers":[],"machines":[],"rules":[],"tags":[{"machine":"\#(name)","key":"k","value":"v"}],"tagCount":2,"#
-                + #""ruleCount":0,"answer":{"term":1,"index":9}"# + (next.map { #","next":"\#($0)"}"# } ?? "}")
+                + #""ruleCount":0,"meta":{"term":1,"index":9}"# + (next.map { #","next":"\#($0)"}"# } ?? "}")
         }
         try await withClient { request, _ in
             .answer(status: 200, body: request.path.contains("after") ? page("b", next: nil) : page("a", next: "7/tag/a/k"))

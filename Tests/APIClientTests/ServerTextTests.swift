@@ -12,17 +12,17 @@ struct ServerTextTests {
             hypervisor: "simulated", slowWriteMilliseconds: slowWrite)
         return ServerDocument(
             id: 3, name: "charlie", roles: ["vm"], status: status, isMaster: false, isReachable: true, inMaintenance: false,
-            peerAddress: "127.0.0.1:1", queryAddress: "127.0.0.1:2", key: "", session: nil, facts: facts, capacity: none, free: none,
+            peerAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:2", key: "", session: nil, facts: facts, capacity: none, free: none,
             machineCount: 0, joinedAt: APITime(milliseconds: 0))
     }
 
     @Test("a silent server has a next step, also in maintenance")
     func namesNextStep() {
         var silent = Self.server(slowWrite: nil, "unreachable")
-        silent.obstacle = "Start its agent."
+        silent.blockedReason = "Start its agent."
         silent.inMaintenance = true
         silent.machineCount = 1
-        silent.machines = [PlacedMachineDocument(name: "web01", status: "Unknown", obstacle: nil)]
+        silent.machines = [PlacedMachineDocument(name: "web01", status: "Unknown", blockedReason: nil)]
 
         let maintenance = ServerText.maintenance(of: silent).text(in: TextStyle())
 
@@ -39,7 +39,7 @@ struct ServerTextTests {
         server.machines = []
         let alone = ServerText.maintenance(of: server).text(in: TextStyle())
         server.machineCount = 2
-        server.machines = [PlacedMachineDocument(name: "web01", status: "Running", obstacle: nil)]
+        server.machines = [PlacedMachineDocument(name: "web01", status: "Running", blockedReason: nil)]
         let beside = ServerText.maintenance(of: server).text(in: TextStyle())
 
         #expect(!alone.contains("No virtual machine is left") && alone.contains("`ovm task ls`"), "\(alone)")
@@ -48,16 +48,16 @@ struct ServerTextTests {
 
     @Test("a server in maintenance that still has machines names the next command")
     func advisesInMaintenance() {
-        func text(obstacle: String?) -> String {
+        func text(blockedReason: String?) -> String {
             var server = Self.server(slowWrite: nil, "maintenance")
             server.inMaintenance = true
             server.machineCount = 1
-            server.machines = [PlacedMachineDocument(name: "web01", status: "Running", obstacle: obstacle)]
+            server.machines = [PlacedMachineDocument(name: "web01", status: "Running", blockedReason: blockedReason)]
             return ServerText.maintenance(of: server).text(in: TextStyle())
         }
 
-        #expect(text(obstacle: nil).hasSuffix("run `ovm vm migrate NAME`.\n"))
-        #expect(text(obstacle: "Server alpha is unreachable.").hasSuffix("run `ovm vm migrate web01 --check`.\n"))
+        #expect(text(blockedReason: nil).hasSuffix("run `ovm vm migrate NAME`.\n"))
+        #expect(text(blockedReason: "Server alpha is unreachable.").hasSuffix("run `ovm vm migrate web01 --check`.\n"))
     }
 
     @Test("a pool of fewer than three servers gets a warning")

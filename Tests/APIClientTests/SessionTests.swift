@@ -73,7 +73,7 @@ struct SessionTests {
     func staysOneself() async throws {
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(at: folder) } }
         let problem = String(
-            decoding: try APIJSON.encode(ProblemDocument(.unauthenticated, cause: "No.", cure: "Log in.")), as: UTF8.self)
+            decoding: try APIJSON.encode(ProblemDocument(.unauthenticated, cause: "No.", remedy: "Log in.")), as: UTF8.self)
         let server = try await StandInServer(pool) { _, _ in .answer(status: 401, body: problem) }
         let store = PoolFileStore(path: path)
         try store.begin(session: "ended", of: pool.file(["alpha": server]))
@@ -99,7 +99,7 @@ struct SessionTests {
         try await server.stop()
     }
 
-    @Test("a port that is closed, has no TLS or answers no request is refused with one cause and one cure")
+    @Test("a port that is closed, has no TLS or answers no request is refused with one cause and one remedy")
     func refusesWrongPorts() async throws {
         let group = MultiThreadedEventLoopGroup.singleton
         // The port for the other agents shows the certificate of the server too.
@@ -119,9 +119,9 @@ struct SessionTests {
         try await mail.close()
         let closed = await message(peers.address)
 
-        #expect(wrong == [peers.address, plain].map { "\($0) answers, but is not the API of an ovm server. \(Self.cure)" })
+        #expect(wrong == [peers.address, plain].map { "\($0) answers, but is not the API of an ovm server. \(Self.remedy)" })
         #expect(closed?.hasPrefix("\(peers.address) cannot be reached: Connection refused. Check the address and the port") == true)
     }
 
-    private static let cure = "Check the port (the default is 4443)."
+    private static let remedy = "Check the port (the default is 4443)."
 }

@@ -17,7 +17,7 @@ struct SignOnLoginTests {
     @Test("the client shows the code, then asks until the person has confirmed the login, also if the provider is away for a moment")
     func waits() async throws {
         let pool = try StandInPool()
-        let away = ProblemDocument(.providerUnavailable, cause: "The provider is away.", cure: "Try again.")
+        let away = ProblemDocument(.providerUnavailable, cause: "The provider is away.", remedy: "Try again.")
         let problem = String(decoding: try APIJSON.encode(away), as: UTF8.self)
         let server = try await StandInServer(pool) { request, count in
             switch count {

@@ -50,7 +50,7 @@ struct TextTests {
     @Test("the pool's settings are listed with their units")
     func listsSettings() {
         let changed = PoolSettingsDocument(
-            overcommitRatio: 6, voterLimit: 1, voterReplacementSeconds: 5_400, releasedPaths: ["/OVS/a", "/OVS/b"],
+            overcommitRatio: 6, voterLimit: 1, voterReplacementSeconds: 5_400, allowedDiskPaths: ["/OVS/a", "/OVS/b"],
             changedAt: 117)
         let former = PoolSettingsDocument(overcommitRatio: 4, voterLimit: 5, voterReplacementSeconds: 600, changedAt: 0)
 

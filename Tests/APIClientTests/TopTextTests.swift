@@ -12,7 +12,7 @@ struct TopTextTests {
     private static func server(_ name: String, capacity: ResourcesDocument, free: ResourcesDocument) -> ServerDocument {
         ServerDocument(
             id: 1, name: name, roles: ["vm"], status: "active", isMaster: false, isReachable: true, inMaintenance: false,
-            peerAddress: "127.0.0.1:1", queryAddress: "127.0.0.1:2", key: "", session: nil, facts: nil, capacity: capacity, free: free,
+            peerAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:2", key: "", session: nil, facts: nil, capacity: capacity, free: free,
             machineCount: 2, joinedAt: APITime(milliseconds: 0))
     }
 
@@ -112,8 +112,8 @@ struct TopTextTests {
             ("For a list, use GET /v1/strangers.", "For a list, use GET /v1/strangers."),
             ("Look elsewhere.", "Look elsewhere."),
         ])
-    func speaksAsCommandLine(cure: String, expected: String) {
-        let error = ClientError.problem(ProblemDocument(.notFound, cause: "There is none.", cure: cure))
+    func speaksAsCommandLine(remedy: String, expected: String) {
+        let error = ClientError.problem(ProblemDocument(.notFound, cause: "There is none.", remedy: remedy))
 
         #expect(error.message == "There is none. " + expected)
     }

@@ -30,8 +30,8 @@ struct ReadingRouteTests {
         let document = try answer.document(Answered<MasterDocument>.self)
 
         let index = await scene.gateway.state.appliedIndex.number
-        #expect(document.answer == AnswerReflection(master: "alpha", term: 7, index: index, servers: 3))
-        #expect(document.document.master == ServerReference(id: 1, name: "alpha", queryAddress: "10.0.0.1:4443"))
+        #expect(document.meta == ResponseMeta(master: "alpha", term: 7, index: index, servers: 3))
+        #expect(document.document.master == ServerReference(id: 1, name: "alpha", apiAddress: "10.0.0.1:4443"))
         #expect(document.document.isMaster)
         #expect(answer.headers["Ovm-Master"] == "alpha")
         #expect(answer.headers["Ovm-Term"] == "7")
@@ -86,23 +86,23 @@ struct ReadingRouteTests {
 
         let pool = try await scene.send("GET", "/v1/pool?consistency=stale").document(PoolDocument.self)
 
-        #expect(pool.obstacles?.count == 1)
-        #expect(pool.obstacles?.first?.hasPrefix("The pool has no Server Pool Master, so nothing can be changed.") == true)
+        #expect(pool.blockedReasons?.count == 1)
+        #expect(pool.blockedReasons?.first?.hasPrefix("The pool has no Server Pool Master, so nothing can be changed.") == true)
     }
 
     @Test("a server whose agent waits for an operator shows the necessary command, and so does the pool")
     func blockedServer() async throws {
         let scene = try await Scene()
-        let obstacle = "A service is on. Run `systemctl mask xendomains`."
+        let blockedReason = "A service is on. Run `systemctl mask xendomains`."
         await scene.gateway.apply(
-            .sessionBlocked(server: ServerID(2), session: SessionNumber(1), obstacle: obstacle), .server(ServerID(2)))
+            .sessionBlocked(server: ServerID(2), session: SessionNumber(1), blockedReason: blockedReason), .server(ServerID(2)))
 
         let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
 
-        #expect(pool.obstacles == [obstacle])
+        #expect(pool.blockedReasons == [blockedReason])
         #expect(beta.status == "blocked" && !beta.isReachable)
-        #expect(beta.obstacle == obstacle)
+        #expect(beta.blockedReason == blockedReason)
     }
 
     @Test("servers are listed by name, with their facts and sessions")
@@ -154,9 +154,9 @@ struct ServerRouteTests {
         let event = try await scene.send("GET", "/v1/events?kind=maintenance-on&object=server/beta").document(EventListDocument.self)
 
         let expected = [
-            PlacedMachineDocument(name: "web01", status: "Initializing", obstacle: nil),
+            PlacedMachineDocument(name: "web01", status: "Initializing", blockedReason: nil),
             PlacedMachineDocument(
-                name: "web02", status: "Initializing", obstacle: "Server alpha is not a preferred server of this virtual machine."),
+                name: "web02", status: "Initializing", blockedReason: "Server alpha is not a preferred server of this virtual machine."),
         ]
         #expect(begun.machines == expected)
         #expect(shown.machines == expected)

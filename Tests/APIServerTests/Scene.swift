@@ -71,7 +71,7 @@ struct Scene {
 
     static func server(_ name: String, _ number: UInt64) throws -> NewServer {
         NewServer(
-            name: try #require(ServerName(name)), peerAddress: "10.0.0.\(number):8899", queryAddress: "10.0.0.\(number):4443", roles: .all,
+            name: try #require(ServerName(name)), peerAddress: "10.0.0.\(number):8899", apiAddress: "10.0.0.\(number):4443", roles: .all,
             key: digest("key of \(name)"), storage: UniqueIdentifier(high: number, low: number))
     }
 
@@ -137,7 +137,7 @@ struct Scene {
                 method: method, target: target, headers: fields, credential: shown, address: ClientAddress(address)
             ) {
                 limit throws(APIRefusal) in
-                guard bytes.count <= limit else { throw APIRefusal(.tooLarge, cause: "Too long.", cure: "Shorten it.") }
+                guard bytes.count <= limit else { throw APIRefusal(.tooLarge, cause: "Too long.", remedy: "Shorten it.") }
                 return bytes
             }
             return await service.reply(to: request)

@@ -39,7 +39,7 @@ struct AgentScene {
 
     init() throws {
         let founder = NewServer(
-            name: try #require(ServerName("alpha")), peerAddress: "127.0.0.1:1", queryAddress: "127.0.0.1:2", roles: .all,
+            name: try #require(ServerName("alpha")), peerAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:2", roles: .all,
             key: try Self.digest(1), storage: Self.storage)
         let foundation = PoolFoundation(
             pool: Self.pool, name: "p", authority: try Self.digest(2), founder: founder,
@@ -47,7 +47,7 @@ struct AgentScene {
         let founding = PoolEntry(
             command: .createPool(foundation), principal: .master(ServerID(1)), proposedAt: PoolTime(milliseconds: 1))
         let disk = RaftStoredState(
-            hardState: RaftHardState(term: Term(1), votedFor: ServerID(1)), snapshot: nil,
+            hardState: RaftHardState(term: Term(1), votedFor: ServerID(1)), stateSnapshot: nil,
             entries: [
                 RaftEntry(index: LogIndex(1), term: Term(1), content: .configuration(RaftConfiguration(voters: [ServerID(1)])), size: 1),
                 RaftEntry(index: LogIndex(2), term: Term(1), content: .command(founding), size: 100),
@@ -105,7 +105,7 @@ struct AgentScene {
         var entries = disk.entries
         if let from = write.truncateFrom { entries.removeAll { $0.index >= from } }
         entries += write.entries
-        disk = RaftStoredState(hardState: write.hardState ?? disk.hardState, snapshot: disk.snapshot, entries: entries)
+        disk = RaftStoredState(hardState: write.hardState ?? disk.hardState, stateSnapshot: disk.stateSnapshot, entries: entries)
     }
 
     /// Lets time pass in small steps, answering every listing.

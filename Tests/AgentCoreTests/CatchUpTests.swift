@@ -21,7 +21,7 @@ struct CatchUpTests {
         let last = try #require(scene.disk.entries.first { $0.index == index })
         return RaftStoredState(
             hardState: scene.disk.hardState,
-            snapshot: RaftSnapshot(index: index, term: last.term, configuration: RaftConfiguration(voters: [ServerID(1)]), data: [1]),
+            stateSnapshot: StateSnapshot(index: index, term: last.term, configuration: RaftConfiguration(voters: [ServerID(1)]), data: [1]),
             entries: scene.disk.entries.filter { $0.index > index })
     }
 
@@ -59,7 +59,7 @@ struct CatchUpTests {
         let voters = RaftEntry(
             index: LogIndex(1), term: Term(1), content: .configuration(RaftConfiguration(voters: [ServerID(1), ServerID(2)])), size: 1)
         let disk = RaftStoredState(
-            hardState: RaftHardState(term: Term(9), votedFor: nil), snapshot: nil, entries: [voters] + alone.disk.entries.dropFirst())
+            hardState: RaftHardState(term: Term(9), votedFor: nil), stateSnapshot: nil, entries: [voters] + alone.disk.entries.dropFirst())
         let last = try #require(disk.entries.last)
         var scene = try AgentScene(disk: disk, run: 2)
         scene.answerListings()

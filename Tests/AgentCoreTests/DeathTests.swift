@@ -65,7 +65,7 @@ struct DeathTests {
         #expect(scene.takeOperations().isEmpty)
         let server = try #require(scene.core.state.servers[Self.alpha])
         #expect(!server.isSessionOpen && server.session == SessionNumber(1))
-        #expect(server.obstacle == server.refusalOfDeadBoot)
+        #expect(server.blockedReason == server.refusalOfDeadBoot)
         #expect(Self.notices(.error, scene).filter { $0 == server.refusalOfDeadBoot }.count == 1)
         #expect(!scene.core.isHalted)
     }
@@ -102,7 +102,7 @@ struct DeathTests {
         #expect(operations.map(\.operation) == [.destroy(domain: 1)])
         #expect(next.core.state.servers[Self.alpha]?.session == SessionNumber(1))
         let server = try #require(booted.core.state.servers[Self.alpha])
-        #expect(server.isSessionOpen && server.death == nil && server.obstacle == nil)
+        #expect(server.isSessionOpen && server.death == nil && server.blockedReason == nil)
         #expect(booted.takeOperations().isEmpty)
     }
 
@@ -112,7 +112,7 @@ struct DeathTests {
         let token = JoinToken(secret: try AgentScene.digest(9), roles: .all, lifetimeMilliseconds: 3_600_000)
         guard case .done(.token(let id)) = try scene.submit(.createToken(token)) else { throw AgentScene.NoAnswer() }
         let beta = NewServer(
-            name: try #require(ServerName("beta")), peerAddress: "127.0.0.1:3", queryAddress: "127.0.0.1:4", roles: .all,
+            name: try #require(ServerName("beta")), peerAddress: "127.0.0.1:3", apiAddress: "127.0.0.1:4", roles: .all,
             key: try AgentScene.digest(8), storage: UniqueIdentifier(high: 2, low: 8))
         let join = JoinRequest(token: id, secret: try AgentScene.digest(9), server: beta)
         var commands = try Self.declaration(in: scene)
@@ -128,7 +128,7 @@ struct DeathTests {
         }
         let last = try #require(entries.last)
         var next = try AgentScene(
-            disk: RaftStoredState(hardState: scene.disk.hardState, snapshot: nil, entries: scene.disk.entries + entries), run: 2)
+            disk: RaftStoredState(hardState: scene.disk.hardState, stateSnapshot: nil, entries: scene.disk.entries + entries), run: 2)
         next.domains = [next.domain(machine, .running)]
 
         // The leader's last message commits all of these entries.

@@ -12,7 +12,7 @@ struct DigestTests {
         let configuration = RaftEntry(
             index: LogIndex(1), term: Term(1), content: .configuration(RaftConfiguration(voters: voters.map { ServerID($0) })), size: 1)
         let disk = RaftStoredState(
-            hardState: RaftHardState(term: Term(1), votedFor: nil), snapshot: nil,
+            hardState: RaftHardState(term: Term(1), votedFor: nil), stateSnapshot: nil,
             entries: [configuration] + alone.disk.entries.prefix(2).dropFirst())
         return try AgentScene(disk: disk, run: 2)
     }

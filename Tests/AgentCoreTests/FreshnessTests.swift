@@ -14,7 +14,7 @@ struct FreshnessTests {
         let voters = RaftEntry(
             index: LogIndex(1), term: Term(1), content: .configuration(RaftConfiguration(voters: founding)), size: 1)
         return RaftStoredState(
-            hardState: RaftHardState(term: Term(9), votedFor: nil), snapshot: nil, entries: [voters] + alone.disk.entries.dropFirst())
+            hardState: RaftHardState(term: Term(9), votedFor: nil), stateSnapshot: nil, entries: [voters] + alone.disk.entries.dropFirst())
     }
 
     /// Reads without a question to the leader, and returns the age of the answer.
@@ -95,7 +95,7 @@ struct FreshnessTests {
         for number in [2, 3] as [UInt64] {
             let (server, secret, storage) = (ServerID(number), try AgentScene.digest(9), UniqueIdentifier(high: 7, low: number))
             let newcomer = NewServer(
-                name: try #require(ServerName("server\(number)")), peerAddress: "127.0.0.\(number):1", queryAddress: "127.0.0.\(number):2",
+                name: try #require(ServerName("server\(number)")), peerAddress: "127.0.0.\(number):1", apiAddress: "127.0.0.\(number):2",
                 roles: .all, key: try AgentScene.digest(UInt8(number) + 10), storage: storage)
             let token = TokenID(UInt64(commands.count + 3))
             let hello = ServerHello(
@@ -114,7 +114,7 @@ struct FreshnessTests {
         let entries = contents.enumerated().map { position, content in
             RaftEntry(index: LogIndex(UInt64(position + 1)), term: Term(1), content: content, size: 100)
         }
-        return RaftStoredState(hardState: founded.hardState, snapshot: nil, entries: entries)
+        return RaftStoredState(hardState: founded.hardState, stateSnapshot: nil, entries: entries)
     }
 
     @Test("without a master, clients see that a silent server is unreachable; a master alone decides that for the pool")
@@ -139,7 +139,7 @@ struct FreshnessTests {
     func restarted() throws {
         let all = try Self.disk()
 
-        let founded = RaftStoredState(hardState: all.hardState, snapshot: nil, entries: Array(all.entries.prefix(2)))
+        let founded = RaftStoredState(hardState: all.hardState, stateSnapshot: nil, entries: Array(all.entries.prefix(2)))
         var scene = try AgentScene(disk: founded, run: 2)
 
         scene.elapse(.seconds(10))

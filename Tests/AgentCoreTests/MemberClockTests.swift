@@ -69,7 +69,7 @@ struct MemberClockTests {
         let token = JoinToken(secret: try AgentScene.digest(9), roles: .all, lifetimeMilliseconds: 3_600_000)
         guard case .done(.token(let id)) = try former.submit(.createToken(token)) else { throw AgentScene.NoAnswer() }
         let newcomer = NewServer(
-            name: try #require(ServerName("server2")), peerAddress: "127.0.0.1:2", queryAddress: "127.0.0.1:3", roles: .all,
+            name: try #require(ServerName("server2")), peerAddress: "127.0.0.1:2", apiAddress: "127.0.0.1:3", roles: .all,
             key: try AgentScene.digest(8), storage: UniqueIdentifier(high: 2, low: 8))
         let join = PoolEntry(
             command: .join(JoinRequest(token: id, secret: try AgentScene.digest(9), server: newcomer)), principal: .joiner(id),
@@ -82,7 +82,7 @@ struct MemberClockTests {
             RaftEntry(index: last.index.advanced(by: position + 1), term: last.term, content: content, size: 100)
         }
         var scene = try AgentScene(
-            disk: RaftStoredState(hardState: former.disk.hardState, snapshot: nil, entries: former.disk.entries + added), run: 2)
+            disk: RaftStoredState(hardState: former.disk.hardState, stateSnapshot: nil, entries: former.disk.entries + added), run: 2)
         scene.step(.received(.clock(PoolTime(milliseconds: clock)), from: ServerID(2)))
         scene.elapse(.milliseconds(300))
         elect(&scene)

@@ -12,7 +12,7 @@ struct MigrationTests {
     private static func scene(_ more: [(PoolCommand, Principal)]) throws -> AgentScene {
         let founded = try AgentScene()
         let newcomer = NewServer(
-            name: try #require(ServerName("beta")), peerAddress: "127.0.0.1:3", queryAddress: "127.0.0.1:4", roles: .all,
+            name: try #require(ServerName("beta")), peerAddress: "127.0.0.1:3", apiAddress: "127.0.0.1:4", roles: .all,
             key: try AgentScene.digest(5), storage: UniqueIdentifier(high: 2, low: 3))
         let token = JoinToken(secret: try AgentScene.digest(6), roles: .all, lifetimeMilliseconds: 3_600_000)
         let join = JoinRequest(token: TokenID(3), secret: try AgentScene.digest(6), server: newcomer)
@@ -25,7 +25,7 @@ struct MigrationTests {
                 RaftEntry(index: LogIndex(UInt64(3 + position)), term: Term(1), content: .command(entry), size: 100))
         }
         var scene = try AgentScene(
-            disk: RaftStoredState(hardState: founded.disk.hardState, snapshot: nil, entries: entries), run: 7)
+            disk: RaftStoredState(hardState: founded.disk.hardState, stateSnapshot: nil, entries: entries), run: 7)
         scene.elapse(.seconds(1))
         return scene
     }
@@ -53,7 +53,7 @@ struct MigrationTests {
         try scene.finish("create") { $0.domains = [$0.domain(id, .paused)] }
         try scene.finish("unpause") { $0.domains = [$0.domain(id, .running)] }
         _ = try scene.submit(.changeMachine(id, MachineChange(preferredServers: [])))
-        guard case .done(.task(let task)) = try scene.submit(.migrateMachine(id, MigrationWish(target: beta))) else {
+        guard case .done(.task(let task)) = try scene.submit(.migrateMachine(id, MigrationRequest(target: beta))) else {
             throw AgentScene.NoAnswer()
         }
         let asked = try #require(scene.takeOperations().first)
@@ -63,7 +63,7 @@ struct MigrationTests {
     }
 
     /// Delivers a report of `beta` about the migration.
-    private static func report(_ word: MigrationWord, _ scene: inout AgentScene, epoch: UInt64 = 2) {
+    private static func report(_ word: MigrationReport, _ scene: inout AgentScene, epoch: UInt64 = 2) {
         let entry = PoolEntry(
             command: .migrationReported(machine, server: beta, session: SessionNumber(1), epoch: PlacementEpoch(epoch), word),
             principal: .server(beta), proposedAt: PoolTime(milliseconds: 1_000),
@@ -86,7 +86,7 @@ struct MigrationTests {
         try scene.finish("destroy") { $0.domains = [] }
         scene.elapse(.seconds(1))
         #expect(try scene.machine(Self.machine).leftovers.isEmpty && scene.machine(Self.machine).placement?.server == Self.beta)
-        #expect(scene.core.state.servers[ServerID(1)]?.strays == [])
+        #expect(scene.core.state.servers[ServerID(1)]?.unmanagedDomains == [])
     }
 
     @Test("a guest that could not be sent resumes only after the failure is committed", arguments: [true, false])
@@ -160,7 +160,7 @@ struct MigrationTests {
         scene.elapse(.seconds(1))
         _ = scene.takeOperations()
 
-        guard case .done(.task) = try scene.submit(.migrateMachine(Self.machine, MigrationWish(target: Self.beta))) else {
+        guard case .done(.task) = try scene.submit(.migrateMachine(Self.machine, MigrationRequest(target: Self.beta))) else {
             throw AgentScene.NoAnswer()
         }
         let again = try #require(scene.takeOperations().first)
@@ -197,7 +197,7 @@ struct MigrationTests {
             (.createMachine(preferring), AgentScene.admin), (.startMachine(machine), AgentScene.admin), (observed, .server(beta)),
             (.changeMachine(machine, MachineChange(preferredServers: [])), AgentScene.admin),
         ])
-        _ = try scene.submit(.migrateMachine(machine, MigrationWish(target: ServerID(1))))
+        _ = try scene.submit(.migrateMachine(machine, MigrationRequest(target: ServerID(1))))
         let asked = try #require(scene.takeOperations().first)
         guard case .receiveDomain(let specification, let transfer) = asked.operation else { throw AgentScene.NoAnswer() }
         #expect(specification.ownership.epoch == PlacementEpoch(2) && transfer.peer == beta)
@@ -214,7 +214,7 @@ struct MigrationTests {
         #expect(try scene.machine(Self.machine).placement?.server == ServerID(1))
         try scene.finish("unpause") { $0.domains = [$0.domain(Self.machine, .running, epoch: 2, number: 4)] }
         #expect(try scene.machine(Self.machine).status == .running)
-        #expect(scene.core.state.servers[ServerID(1)]?.strays == [])
+        #expect(scene.core.state.servers[ServerID(1)]?.unmanagedDomains == [])
     }
 
     @Test("a guest that arrives after its migration was given up never runs, and its domain is destroyed")
@@ -230,7 +230,7 @@ struct MigrationTests {
         try scene.finish("destroy") { $0.domains = [] }
         scene.elapse(.seconds(1))
         #expect(try scene.machine(Self.machine).leftovers.isEmpty && scene.machine(Self.machine).placement?.server == Self.beta)
-        #expect(scene.core.state.servers[ServerID(1)]?.strays == [])
+        #expect(scene.core.state.servers[ServerID(1)]?.unmanagedDomains == [])
     }
 
     @Test("an incoming migration is given up if the hypervisor does not answer, and the task fails")

@@ -15,7 +15,7 @@ struct NewerEntryTests {
             index: LogIndex(1), term: Term(1), content: .configuration(RaftConfiguration(voters: [ServerID(1), ServerID(2), ServerID(3)])),
             size: 1)
         let disk = RaftStoredState(
-            hardState: RaftHardState(term: Term(5), votedFor: nil), snapshot: nil, entries: [configuration, founding])
+            hardState: RaftHardState(term: Term(5), votedFor: nil), stateSnapshot: nil, entries: [configuration, founding])
         var scene = try AgentScene(disk: disk, run: 2)
         scene.step(.received(.raft(RaftMessage(term: Term(5), body: .heartbeat(commit: .zero, round: 1))), from: ServerID(2)))
         scene.effects = []

@@ -32,7 +32,7 @@ struct OperationTests {
         case .reboot(let number): replace(number, .ended(.reboot), &scene)
         case .resize(let number, let memory, let processors): replace(number, .running, &scene, memory: memory, processors: processors)
         case .destroy(let number): scene.domains.removeAll { $0.domain == number }
-        case .dumpCore, .removeImage, .receiveDomain, .changeDevice: break
+        case .dumpCore, .removeSavedState, .receiveDomain, .changeDevice: break
         case .suspend(let number, _), .sendDomain(let number, _): replace(number, .suspended, &scene)
         case .unsuspend(let number): replace(number, .running, &scene)
         }
@@ -227,10 +227,10 @@ struct OperationTests {
     }
 
     @Test("a stop with a timeout destroys the domain of a guest that does not end")
-    func destroysAfterPatience() throws {
+    func destroysAfterTimeout() throws {
         var scene = try ReconciliationTests.serving()
         let machine = try Self.running(&scene)
-        _ = try scene.submit(.stopMachine(machine, force: false, patience: .seconds(5)))
+        _ = try scene.submit(.stopMachine(machine, force: false, timeout: .seconds(5)))
         for operation in scene.takeOperations() { scene.step(.operationEnded(operation.id, .done)) }
 
         scene.elapse(.seconds(4))

@@ -71,7 +71,7 @@ struct PeerTests {
             index: founding.index, term: founding.term,
             content: .configuration(RaftConfiguration(voters: [ServerID(2)], learners: [ServerID(1)])), size: 1)
         let stored = RaftStoredState(
-            hardState: master.disk.hardState, snapshot: nil, entries: [learner] + master.disk.entries.dropFirst())
+            hardState: master.disk.hardState, stateSnapshot: nil, entries: [learner] + master.disk.entries.dropFirst())
         var lost = try AgentScene(disk: stored, run: 2)
         lost.step(.received(.members([try Self.peer(2)], index: LogIndex(1_000)), from: ServerID(2)))
 
@@ -204,7 +204,7 @@ struct PeerTests {
         let token = JoinToken(secret: try AgentScene.digest(9), roles: .all, lifetimeMilliseconds: 3_600_000)
         guard case .done(.token(let tokenID)) = try scene.submit(.createToken(token)) else { throw AgentScene.NoAnswer() }
         let newcomer = NewServer(
-            name: try #require(ServerName("server2")), peerAddress: "127.0.0.1:2", queryAddress: "127.0.0.1:3", roles: .all,
+            name: try #require(ServerName("server2")), peerAddress: "127.0.0.1:2", apiAddress: "127.0.0.1:3", roles: .all,
             key: try AgentScene.digest(8), storage: UniqueIdentifier(high: 2, low: 8))
         return PoolEntry(
             command: .join(JoinRequest(token: tokenID, secret: try AgentScene.digest(9), server: newcomer)), principal: .joiner(tokenID),
@@ -220,6 +220,6 @@ struct PeerTests {
             RaftEntry(index: last.index.advanced(by: position + 1), term: last.term, content: content, size: 100)
         }
         return try AgentScene(
-            disk: RaftStoredState(hardState: master.disk.hardState, snapshot: nil, entries: master.disk.entries + entries), run: 2)
+            disk: RaftStoredState(hardState: master.disk.hardState, stateSnapshot: nil, entries: master.disk.entries + entries), run: 2)
     }
 }

@@ -16,7 +16,7 @@ struct PoolRecoveryTests {
             let token = JoinToken(secret: try AgentScene.digest(9), roles: .all, lifetimeMilliseconds: 3_600_000)
             guard case .done(.token(let id)) = try alone.submit(.createToken(token)) else { throw AgentScene.NoAnswer() }
             let joiner = NewServer(
-                name: try #require(ServerName("server\(number)")), peerAddress: "127.0.0.\(number):1", queryAddress: "127.0.0.\(number):2",
+                name: try #require(ServerName("server\(number)")), peerAddress: "127.0.0.\(number):1", apiAddress: "127.0.0.\(number):2",
                 roles: .all, key: try AgentScene.digest(UInt8(number) + 10), storage: UniqueIdentifier(high: 7, low: number))
             let join = JoinRequest(token: id, secret: try AgentScene.digest(9), server: joiner)
             let entry = PoolEntry(command: .join(join), principal: .joiner(id), proposedAt: PoolTime(milliseconds: 1_000))
@@ -33,7 +33,7 @@ struct PoolRecoveryTests {
     private static func append(_ content: RaftEntryContent, to disk: RaftStoredState) -> RaftStoredState {
         let last = disk.entries[disk.entries.count - 1]
         let entry = RaftEntry(index: last.index.next, term: last.term, content: content, size: 100)
-        return RaftStoredState(hardState: disk.hardState, snapshot: disk.snapshot, entries: disk.entries + [entry])
+        return RaftStoredState(hardState: disk.hardState, stateSnapshot: disk.stateSnapshot, entries: disk.entries + [entry])
     }
 
     @Test("the server leads alone, with all that its disk has, and an event says which servers were left out")
@@ -45,7 +45,7 @@ struct PoolRecoveryTests {
         var before = try AgentScene(disk: disk, run: 8)
         before.elapse(.seconds(5))
         var after = try AgentScene(
-            disk: RaftStoredState(hardState: write.hardState ?? disk.hardState, snapshot: nil, entries: disk.entries + write.entries),
+            disk: RaftStoredState(hardState: write.hardState ?? disk.hardState, stateSnapshot: nil, entries: disk.entries + write.entries),
             run: 9)
         after.elapse(.seconds(5))
         let event = after.core.state.events.since(.zero, most: 10_000)?.last { $0.kind == "pool-recovered" }

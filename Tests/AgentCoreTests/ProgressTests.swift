@@ -46,7 +46,7 @@ struct ProgressTests {
     }
 
     @Test("a stop with a timeout shows how much of the time has passed, and a stop without one does not")
-    func countsPatience() throws {
+    func countsTimeout() throws {
         var (scene, machine) = try scene()
         for state in [DomainState.paused, .running] {
             let operation = try #require(scene.takeOperations().first)
@@ -54,7 +54,7 @@ struct ProgressTests {
             scene.step(.operationEnded(operation.id, .done))
             scene.elapse(.milliseconds(600))
         }
-        _ = try scene.submit(.stopMachine(machine, force: false, patience: .seconds(10)))
+        _ = try scene.submit(.stopMachine(machine, force: false, timeout: .seconds(10)))
         scene.elapse(.milliseconds(300))
         let shutdown = try #require(scene.takeOperations().first)
         #expect(told(&scene).map(\.phase) == [.askingGuest] && told(&scene).map(\.permille) == [nil])

@@ -65,14 +65,14 @@ struct ReconciliationTests {
     }
 
     /// A machine whose start is committed while the disk is slow, so that reports of this server wait.
-    private static func startedOnSlowDisk(seeing stray: DomainReport?) throws -> (scene: AgentScene, machine: VirtualMachineID) {
+    private static func startedOnSlowDisk(seeing unmanagedDomain: DomainReport?) throws -> (scene: AgentScene, machine: VirtualMachineID) {
         var scene = try serving()
         guard case .done(.machine(let machine)) = try scene.submit(.createMachine(try AgentScene.definition())) else {
             throw AgentScene.NoAnswer()
         }
         scene.isDiskSlow = true
         scene.step(.submit(ClientRequestID(99), .startMachine(machine), principal: AgentScene.admin, reason: "", idempotency: nil))
-        scene.domains = [stray].compactMap { $0 }
+        scene.domains = [unmanagedDomain].compactMap { $0 }
         scene.step(.domainsChanged)
         scene.answerListings()
         scene.completeWrite()
@@ -82,9 +82,9 @@ struct ReconciliationTests {
 
     @Test("a placement that was reported as stopped is never started, even if nothing prevents it any more (fencing: sessions)")
     func startsNothingReportedAsStopped() throws {
-        let stray = DomainReport(
+        let unmanagedDomain = DomainReport(
             domain: 7, name: "by-hand", uuid: UniqueIdentifier(high: 5, low: 5), state: .running, memory: Mebibytes(512), ownership: nil)
-        var (scene, machine) = try Self.startedOnSlowDisk(seeing: stray)
+        var (scene, machine) = try Self.startedOnSlowDisk(seeing: unmanagedDomain)
 
         scene.domains = []
         scene.step(.domainsChanged)

@@ -25,12 +25,12 @@ struct RestorerTests {
 
         #expect(errors.count == 1)
         #expect(errors.first?.contains("Run `systemctl mask xendomains` on server ") == true)
-        #expect(blocked.obstacle == errors.first)
+        #expect(blocked.blockedReason == errors.first)
         #expect(blocked.session == SessionNumber(1) && !blocked.isSessionOpen)
         guard case .notTaken(let cause)? = answers.first else { throw AgentScene.NoAnswer() }
         #expect(cause.contains("systemctl mask xendomains"))
         #expect(scene.core.state.servers[ServerID(1)]?.session == SessionNumber(2))
-        #expect(scene.core.state.servers[ServerID(1)]?.obstacle == nil)
+        #expect(scene.core.state.servers[ServerID(1)]?.blockedReason == nil)
     }
 
     @Test("a service that is switched on later causes a warning, and the session stays open")

@@ -51,7 +51,7 @@ struct SessionTests {
             guard case .command(let command) = entry.content, case .hello(let hello) = command.command else { return nil }
             return hello
         }
-        #expect(hellos.map(\.strays) == [[], [StrayDomain(machine: machine, domain: 7)]])
+        #expect(hellos.map(\.unmanagedDomains) == [[], [UnmanagedDomain(machine: machine, domain: 7)]])
         #expect(next.core.state.sightings(of: machine).map(\.domain) == [7])
     }
 

@@ -3,9 +3,9 @@ import PoolModel
 import PoolStateMachine
 import Testing
 
-@Suite("An agent suspends guests to images, and resumes them")
+@Suite("An agent suspends guests to saved states, and resumes them")
 struct SuspendTests {
-    private static let image = DomainImage(root: "/OVS", pool: AgentScene.pool, stem: "web01-1", epoch: PlacementEpoch(1))
+    private static let savedState = SavedStateLocation(root: "/OVS", pool: AgentScene.pool, stem: "web01-1", epoch: PlacementEpoch(1))
 
     /// A machine that has run for a minute.
     private static func running() throws -> (AgentScene, VirtualMachineID) {
@@ -24,18 +24,20 @@ struct SuspendTests {
         return (scene, machine, task)
     }
 
-    @Test("the domain is destroyed only after its image is committed, and the guest resumes in a new domain")
+    @Test("the domain is destroyed only after its saved state is committed, and the guest resumes in a new domain")
     func comesAndGoes() throws {
         var (scene, machine, _) = try Self.suspending()
         let asked = scene.takeOperations()
-        #expect(asked.map(\.operation) == [.suspend(domain: 1, to: Self.image)])
+        #expect(asked.map(\.operation) == [.suspend(domain: 1, to: Self.savedState)])
 
         scene.domains = [scene.domain(machine, .suspended)]
         scene.step(.operationEnded(try #require(asked.first).id, .done))
         let before = try scene.machine(machine).placement?.order?.action
         scene.answerListings()
-        let (written, image) = (try scene.machine(machine).placement?.order?.action, try #require(try scene.machine(machine).image))
-        #expect(before == .suspend(image, isWhole: false) && written == .suspend(image, isWhole: true))
+        let (written, savedState) = (
+            try scene.machine(machine).placement?.order?.action, try #require(try scene.machine(machine).savedState)
+        )
+        #expect(before == .suspend(savedState, isWhole: false) && written == .suspend(savedState, isWhole: true))
         try scene.finish("destroy") { $0.domains = [] }
         #expect(try scene.machine(machine).status == .suspended)
 
@@ -47,9 +49,9 @@ struct SuspendTests {
         scene.answerListings()
         try scene.finish("unpause") { $0.domains = [$0.domain(machine, .running, epoch: 2, number: 2)] }
 
-        #expect(specification.image == Self.image && specification.ownership.epoch == PlacementEpoch(2))
+        #expect(specification.savedState == Self.savedState && specification.ownership.epoch == PlacementEpoch(2))
         let running = try scene.machine(machine)
-        #expect(running.status == .running && running.placement?.image == nil)
+        #expect(running.status == .running && running.placement?.savedState == nil)
     }
 
     @Test(
@@ -63,7 +65,7 @@ struct SuspendTests {
         if !goesOn { try scene.finish("unsuspend") { $0.domains = [$0.domain(machine, .running)] } }
 
         let found = try scene.machine(machine)
-        #expect(found.status == .running && found.image == nil && scene.takeOperations().isEmpty)
+        #expect(found.status == .running && found.savedState == nil && scene.takeOperations().isEmpty)
         #expect(scene.core.state.tasks[task]?.state == .failed && scene.core.state.tasks[task]?.cause == "The disk is full.")
     }
 
@@ -107,11 +109,11 @@ struct SuspendTests {
         next.answerListings()
         try next.finish("destroy") { $0.domains = [] }
 
-        #expect(asked.map(\.operation) == [.suspend(domain: 1, to: Self.image)])
+        #expect(asked.map(\.operation) == [.suspend(domain: 1, to: Self.savedState)])
         #expect(try next.machine(machine).status == .suspended)
     }
 
-    @Test("the next run of the agent destroys a resumed domain that never ran, and the machine gets its image back")
+    @Test("the next run of the agent destroys a resumed domain that never ran, and the machine gets its saved state back")
     func resumeIsInterrupted() throws {
         var (scene, machine, _) = try Self.suspending()
         try scene.finish("suspend") { $0.domains = [$0.domain(machine, .suspended)] }
@@ -126,10 +128,10 @@ struct SuspendTests {
         try next.finish("destroy") { $0.domains = [] }
 
         let found = try next.machine(machine)
-        #expect(found.status == .suspended && found.image?.epoch == PlacementEpoch(1))
+        #expect(found.status == .suspended && found.savedState?.epoch == PlacementEpoch(1))
     }
 
-    @Test("a discarded image is deleted once, and the result is reported", arguments: [nil, "It is read-only."])
+    @Test("a discarded saved state is deleted once, and the result is reported", arguments: [nil, "It is read-only."])
     func discards(failure: String?) throws {
         var (scene, machine, _) = try Self.suspending()
         try scene.finish("suspend") { $0.domains = [$0.domain(machine, .suspended)] }
@@ -138,12 +140,12 @@ struct SuspendTests {
         _ = try scene.submit(.stopMachine(machine, force: true))
         scene.elapse(.seconds(5))
         let operations = scene.takeOperations()
-        #expect(operations.map(\.operation) == [.removeImage(Self.image)])
+        #expect(operations.map(\.operation) == [.removeSavedState(Self.savedState)])
         scene.step(.operationEnded(try #require(operations.first).id, failure.map { .failed(cause: $0) } ?? .done))
         scene.elapse(.seconds(5))
 
         let found = try scene.machine(machine)
-        #expect(found.status == .poweredOff && found.image == nil && scene.takeOperations().isEmpty)
+        #expect(found.status == .poweredOff && found.savedState == nil && scene.takeOperations().isEmpty)
         #expect(found.cause.contains(failure ?? "Its saved memory was deleted"))
     }
 

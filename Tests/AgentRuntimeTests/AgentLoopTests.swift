@@ -59,7 +59,7 @@ struct AgentLoopTests {
     func haltsOnStorageError() async throws {
         let running = Task { [scene] in try await scene.loop.run() }
         try await LoopScene.eventually("the agent to serve") { await scene.read() == "" }
-        let failure = StorageError.inputOutput(path: "/var/lib/ovm/pool.sqlite", code: 1_034)
+        let failure = LogStoreError.inputOutput(path: "/var/lib/ovm/pool.sqlite", code: 1_034)
         let storage = scene.storage
         storage.hold()
         storage.fail(failure)
@@ -90,7 +90,7 @@ struct AgentLoopTests {
     @Test("a log that cannot be read ends the agent with the cause")
     func haltsOnDamagedLog() async throws {
         let scene = try LoopScene(entriesInMemory: 1)
-        let failure = StorageError.damaged(path: "/var/lib/ovm/pool.sqlite", row: "log[1]")
+        let failure = LogStoreError.damaged(path: "/var/lib/ovm/pool.sqlite", row: "log[1]")
         scene.storage.failReads(failure)
 
         await #expect(throws: AgentHalt(message: failure.message)) { try await scene.loop.run() }

@@ -10,7 +10,7 @@ actor FakePast: PastPort {
     /// The state after each entry. The first one is the state before the first entry.
     private(set) var states = [PoolState()]
     /// The sorted indexes of the snapshots. The history begins with the first one, or at 0 without snapshots.
-    private let snapshots: [UInt64]
+    private let stateSnapshots: [UInt64]
     private let pieceSize: Int
     /// The number of replays that began at a snapshot or at the start of the log.
     private(set) var beginnings = 0
@@ -18,8 +18,8 @@ actor FakePast: PastPort {
     private var isHeldUp = false
     private var heldUp: [CheckedContinuation<Void, Never>] = []
 
-    init(snapshots: [UInt64] = [], pieceSize: Int = 3) throws {
-        self.snapshots = snapshots
+    init(stateSnapshots: [UInt64] = [], pieceSize: Int = 3) throws {
+        self.stateSnapshots = stateSnapshots
         self.pieceSize = pieceSize
         entries.append(RaftEntry(index: LogIndex(1), term: Term(1), content: .noOperation, size: 0))
         states.append(states[0])
@@ -51,12 +51,12 @@ actor FakePast: PastPort {
         beginnings += 1
         if isHeldUp { await withCheckedContinuation { heldUp.append($0) } }
         if let failure { throw failure }
-        let first = LogIndex(max(1, snapshots.first ?? 0))
+        let first = LogIndex(max(1, stateSnapshots.first ?? 0))
         guard index >= first else { throw .notKept(first: first) }
-        guard let base = snapshots.last(where: { $0 <= index.number }) else { return PastBeginning(snapshot: nil, first: first) }
-        let snapshot = RaftSnapshot(
+        guard let base = stateSnapshots.last(where: { $0 <= index.number }) else { return PastBeginning(stateSnapshot: nil, first: first) }
+        let stateSnapshot = StateSnapshot(
             index: LogIndex(base), term: Term(1), configuration: RaftConfiguration(voters: [ServerID(1)]), data: [UInt8(base)])
-        return PastBeginning(snapshot: snapshot, first: first)
+        return PastBeginning(stateSnapshot: stateSnapshot, first: first)
     }
 
     func pastEntries(after base: LogIndex, through last: LogIndex) async throws(PastError) -> [RaftEntry] {
@@ -71,7 +71,7 @@ actor FakePast: PastPort {
             throw Unexpected()
         }
         let server = NewServer(
-            name: name, peerAddress: "a:1", queryAddress: "a:2", roles: .all, key: digest, storage: UniqueIdentifier(high: 1, low: 1))
+            name: name, peerAddress: "a:1", apiAddress: "a:2", roles: .all, key: digest, storage: UniqueIdentifier(high: 1, low: 1))
         let foundation = PoolFoundation(
             pool: UniqueIdentifier(high: 7, low: 7), name: "test", authority: digest, founder: server,
             account: AccountDefinition(name: "root", role: .administrator, token: digest))

@@ -36,7 +36,7 @@ struct LoopScene {
             facts: FakeHypervisor.serverFacts, seed: 7, now: clock.now())
         let ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: peers, transfers: transfers, clock: clock,
-            snapshots: FakeSnapshots(), authority: FakeAuthority(), volumes: volumes)
+            stateSnapshots: FakeStateSnapshots(), authority: FakeAuthority(), volumes: volumes)
         loop = AgentLoop(
             core: core, ports: ports, eventLoop: MultiThreadedEventLoopGroup.singleton.next(),
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
@@ -47,14 +47,14 @@ struct LoopScene {
     private static func foundedLog() throws -> RaftStoredState {
         let digest = try #require(SHA256Digest(bytes: Array(repeating: 1, count: 32)))
         let founder = NewServer(
-            name: try #require(ServerName("alpha")), peerAddress: "127.0.0.1:1", queryAddress: "127.0.0.1:2", roles: .all, key: digest,
+            name: try #require(ServerName("alpha")), peerAddress: "127.0.0.1:1", apiAddress: "127.0.0.1:2", roles: .all, key: digest,
             storage: pool)
         let founding = PoolFoundation(
             pool: pool, name: "p", authority: digest, founder: founder,
             account: AccountDefinition(name: "admin", role: .administrator, token: digest))
         let entry = PoolEntry(command: .createPool(founding), principal: .master(ServerID(1)), proposedAt: PoolTime(milliseconds: 1))
         return RaftStoredState(
-            hardState: RaftHardState(term: Term(1), votedFor: ServerID(1)), snapshot: nil,
+            hardState: RaftHardState(term: Term(1), votedFor: ServerID(1)), stateSnapshot: nil,
             entries: [
                 RaftEntry(index: LogIndex(1), term: Term(1), content: .configuration(RaftConfiguration(voters: [ServerID(1)])), size: 1),
                 RaftEntry(index: LogIndex(2), term: Term(1), content: .command(entry), size: 100),
@@ -92,14 +92,14 @@ struct LoopScene {
 }
 
 /// A storage in memory. The test can delay its completions or make it fail.
-final class FakeStorage: StoragePort {
+final class FakeStorage: LogStore {
     private struct State {
         var sequences: [UInt64] = []
         var isHeld = false
-        var held: [@Sendable (StorageError?) -> Void] = []
-        var failure: StorageError?
+        var held: [@Sendable (LogStoreError?) -> Void] = []
+        var failure: LogStoreError?
         var log: [RaftEntry] = []
-        var readFailure: StorageError?
+        var readFailure: LogStoreError?
     }
     private let state = Mutex(State())
 
@@ -108,8 +108,8 @@ final class FakeStorage: StoragePort {
     var heldCount: Int { state.withLock { $0.held.count } }
 
     func hold() { state.withLock { $0.isHeld = true } }
-    func fail(_ failure: StorageError) { state.withLock { $0.failure = failure } }
-    func failReads(_ failure: StorageError) { state.withLock { $0.readFailure = failure } }
+    func fail(_ failure: LogStoreError) { state.withLock { $0.failure = failure } }
+    func failReads(_ failure: LogStoreError) { state.withLock { $0.readFailure = failure } }
     func keep(_ log: [RaftEntry]) { state.withLock { $0.log = log } }
 
     /// Completes the delayed writes in order, with the failure if there is one.
@@ -121,20 +121,20 @@ final class FakeStorage: StoragePort {
         held.forEach { $0(failure) }
     }
 
-    func load(into reader: inout some StoredStateReader) throws(StorageError) {}
+    func load(into reader: inout some StoredStateReader) throws(LogStoreError) {}
 
     func read(
-        from first: LogIndex, through last: LogIndex, completion: @escaping @Sendable (Result<[RaftEntry], StorageError>) -> Void
+        from first: LogIndex, through last: LogIndex, completion: @escaping @Sendable (Result<[RaftEntry], LogStoreError>) -> Void
     ) {
-        let result: Result<[RaftEntry], StorageError> = state.withLock { state in
+        let result: Result<[RaftEntry], LogStoreError> = state.withLock { state in
             if let failure = state.readFailure { return .failure(failure) }
             return .success(state.log.filter { $0.index >= first && $0.index <= last })
         }
         completion(result)
     }
 
-    func write(_ write: RaftWrite, completion: @escaping @Sendable (StorageError?) -> Void) {
-        let now: StorageError?? = state.withLock { state in
+    func write(_ write: RaftWrite, completion: @escaping @Sendable (LogStoreError?) -> Void) {
+        let now: LogStoreError?? = state.withLock { state in
             state.sequences.append(write.sequence)
             guard state.isHeld else { return .some(state.failure) }
             state.held.append(completion)
@@ -202,7 +202,7 @@ struct ContinuousTime: ClockPort {
     }
 }
 
-struct FakeSnapshots: SnapshotEncoding {
+struct FakeStateSnapshots: StateSnapshotEncoding {
     func encode(_ state: PoolState) -> [UInt8] { [] }
 }
 

@@ -25,12 +25,12 @@ struct PoolReplayTests {
     }
 
     @Test("each stored state is restored correctly, from a snapshot or from the start of the log", arguments: [[], [4], [4, 8]])
-    func restoresStates(snapshots: [UInt64]) async throws {
-        let past = try FakePast(snapshots: snapshots)
+    func restoresStates(stateSnapshots: [UInt64]) async throws {
+        let past = try FakePast(stateSnapshots: stateSnapshots)
         let replay = await replay(past)
         let states = await past.states
 
-        for first in Int(snapshots.first ?? 1)..<states.count {
+        for first in Int(stateSnapshots.first ?? 1)..<states.count {
             for last in first..<states.count {
                 let span = try await replay.span(from: LogIndex(UInt64(first)), through: LogIndex(UInt64(last)))
                 #expect(span.before.digest == states[first].digest, "\(first)..\(last)")
@@ -79,7 +79,7 @@ struct PoolReplayTests {
 
     @Test("steps have the principal, time, reason and events, without refused commands and entries outside the range")
     func tellsSteps() async throws {
-        let past = try FakePast(snapshots: [2])
+        let past = try FakePast(stateSnapshots: [2])
 
         let span = try await replay(past).span(from: LogIndex(2), through: LogIndex(5))
         let fromAfar = try await replay(FakePast()).span(from: LogIndex(3), through: LogIndex(6))
@@ -96,9 +96,9 @@ struct PoolReplayTests {
 
     @Test("a history that is deleted, not stored yet or damaged has its own error")
     func refuses() async throws {
-        let past = try FakePast(snapshots: [4])
+        let past = try FakePast(stateSnapshots: [4])
         let replay = await replay(past, most: 6)
-        let damage = StorageError.damaged(path: "p", row: "log[5]")
+        let damage = LogStoreError.damaged(path: "p", row: "log[5]")
 
         #expect(await refusal(replay, from: 3, through: 5) == .notKept(first: LogIndex(4)))
         #expect(await refusal(replay, from: 4, through: 11) == .tooLong(entries: 7, most: 6))
@@ -112,8 +112,8 @@ struct PoolReplayTests {
     }
 
     @Test("a snapshot that is unreadable or has another index is refused")
-    func refusesForeignSnapshot() async throws {
-        let past = try FakePast(snapshots: [4])
+    func refusesForeignStateSnapshot() async throws {
+        let past = try FakePast(stateSnapshots: [4])
         let damaged = PoolReplay(past: past, decoder: FakeDecoder(states: []))
         let foreign = PoolReplay(past: past, decoder: FakeDecoder(states: await past.states.map { _ in PoolState() }))
 

@@ -119,7 +119,7 @@ class Pool(System):
         raise OSError("; ".join(errors))
 
     def master(self):
-        return self.ask("GET", "/v1/master").get("answer", {}).get("master")
+        return self.ask("GET", "/v1/master").get("meta", {}).get("master")
 
     def url(self, is_other):
         master = self.master()

@@ -78,7 +78,7 @@ def moments(page, pool, repeats):
     """The same for the time slider. One pixel of it is about 20 entries."""
     shown = lambda: has_text(".time-bar[aria-busy=false]", f"Entry {at} of")
     page.evaluate(FOLLOW, "/ui/vms")
-    at = pool.ask("GET", "/v1/pool")["answer"]["index"] - 1000
+    at = pool.ask("GET", "/v1/pool")["meta"]["index"] - 1000
     yield "link to a moment", f"({FOLLOW})('/ui/vms?at={at}')", shown()
     for _ in range(repeats):
         page.evaluate(FOLLOW, "/ui/history")

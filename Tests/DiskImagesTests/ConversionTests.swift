@@ -16,7 +16,7 @@ struct ConversionTests {
     @Test("the progress grows up to the whole")
     func reportsProgress() {
         let reported = Mutex<[Int]>([])
-        var progress = ConversionProgress(patience: .seconds(60)) { value in reported.withLock { $0.append(value) } }
+        var progress = ConversionProgress(timeout: .seconds(60)) { value in reported.withLock { $0.append(value) } }
 
         progress.read(Array("    (0.00/100%)\r    (12".utf8))
         progress.read(Array(".50/100%)\r (12.50/100%)\r nonsense (x/100%) (999.99/100%)".utf8))
@@ -48,7 +48,7 @@ struct ConversionTests {
 
     @Test("a conversion that does not advance is ended")
     func endsStandstill() async {
-        let progress = ConversionProgress(patience: .zero) { _ in }
+        let progress = ConversionProgress(timeout: .zero) { _ in }
 
         let text = await refusal { () throws(VolumeError) in try progress.check() }
 

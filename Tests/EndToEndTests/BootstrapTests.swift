@@ -6,7 +6,7 @@ import Testing
 @Suite("A refused bootstrap or join names cause and remedy, and changes nothing")
 struct BootstrapTests {
     /// The contents of a folder: paths, sizes and times.
-    static func snapshot(_ folder: String) throws -> [String] {
+    static func stateSnapshot(_ folder: String) throws -> [String] {
         let names = FileManager.default.enumerator(atPath: folder)?.allObjects.compactMap { $0 as? String } ?? []
         return try names.filter { !$0.hasPrefix("out-") }.sorted().map { name in
             let attributes = try FileManager.default.attributesOfItem(atPath: "\(folder)/\(name)")
@@ -79,13 +79,13 @@ struct BootstrapTests {
     func refusesSecondBootstrap() throws {
         let scene = try ProgramScene()
         #expect(try Self.bootstrap(scene, "a").status == 0)
-        let before = try Self.snapshot("\(scene.folder)/a")
+        let before = try Self.stateSnapshot("\(scene.folder)/a")
 
         let outcome = try Self.bootstrap(scene, "a")
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
         #expect(outcome.errors.contains("already belongs to a pool"))
-        #expect(try Self.snapshot("\(scene.folder)/a") == before)
+        #expect(try Self.stateSnapshot("\(scene.folder)/a") == before)
     }
 
     @Test("a port that is in use is refused, for addresses with numbers and names", arguments: ["127.0.0.1", "localhost"])
@@ -97,7 +97,7 @@ struct BootstrapTests {
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
         #expect(outcome.errors.contains("the port is already in use"))
-        #expect(try Self.snapshot(scene.folder).isEmpty)
+        #expect(try Self.stateSnapshot(scene.folder).isEmpty)
     }
 
     @Test("of two simultaneous bootstraps, one creates the pool and the other does not disturb it")
@@ -142,6 +142,6 @@ struct BootstrapTests {
 
         #expect(outcome.isOneSentenceOfEach, "\(outcome.errors)")
         #expect(outcome.errors.contains("damaged"))
-        #expect(try Self.snapshot(scene.folder).isEmpty)
+        #expect(try Self.stateSnapshot(scene.folder).isEmpty)
     }
 }

@@ -83,14 +83,14 @@ struct DemoTests {
     func foreignFolder() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
         try "dear".write(toFile: "\(folder)/letter", atomically: true, encoding: .utf8)
-        let before = try BootstrapTests.snapshot(folder)
+        let before = try BootstrapTests.stateSnapshot(folder)
 
         let made = try scene.run("pool", "demo", "--dir", folder, "--once")
         let stopped = try scene.run("pool", "demo", "--dir", folder, "--stop")
 
         #expect(made.isOneSentenceOfEach && made.errors.contains("does not belong to an earlier demo"), "\(made.errors)")
         #expect(stopped.isOneSentenceOfEach && stopped.errors.contains("There is no demo in"), "\(stopped.errors)")
-        #expect(try BootstrapTests.snapshot(folder) == before)
+        #expect(try BootstrapTests.stateSnapshot(folder) == before)
     }
 
     @Test("Ctrl-C stops a running pool with all its processes")

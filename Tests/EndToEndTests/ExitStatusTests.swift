@@ -11,7 +11,7 @@ struct ExitStatusTests {
 
     /// Whether the message says that the outcome is unknown, and does not call the request failed or refused.
     private func saysUnknown(_ outcome: ProgramScene.Outcome) -> Bool {
-        outcome.saysCauseAndCure && outcome.errors.contains("The outcome of the request is unknown")
+        outcome.saysCauseAndRemedy && outcome.errors.contains("The outcome of the request is unknown")
             && outcome.errors.contains("check the result. If the command did not do all of its work, repeat") && outcome.output.isEmpty
             && !outcome.errors.lowercased().contains("fail") && !outcome.errors.contains("No Server Pool Master can be reached")
     }
@@ -61,7 +61,7 @@ struct ExitStatusTests {
             let outcome = try scene.run(line + ["--pool", file])
 
             #expect(outcome.status == 3, "\(line): \(outcome.status) \(outcome.errors)")
-            #expect(outcome.saysCauseAndCure && outcome.errors.contains("No Server Pool Master can be reached"), "\(outcome.errors)")
+            #expect(outcome.saysCauseAndRemedy && outcome.errors.contains("No Server Pool Master can be reached"), "\(outcome.errors)")
         }
     }
 
@@ -87,9 +87,9 @@ struct ExitStatusTests {
         let other = try #require(pool.file.servers.map(\.name).first { $0 != master })
 
         let refused = try ovm("vm", "show", "none")
-        // For half a second after its last contact, the master still believes that it leads, and accepts writes that it cannot commit. So the
-        // commands have started, and only wait for the end of their input, when the other agent is suspended. If the computer is too busy
-        // even for that, the test repeats it.
+        // For half a second after its last contact, the master still believes that it leads, and accepts writes that it cannot commit. So
+        // the commands have started, and only wait for the end of their input, when the other agent is suspended. If the computer is too
+        // busy even for that, the test repeats it.
         var toMaster = pool.file
         toMaster.servers.removeAll { $0.name == other }
         let masterFile = "\(pool.folder)/master.json"

@@ -143,7 +143,7 @@ struct HelpTests {
     }
 
     @Test("without a pool file or a reachable pool, the error has a cause and a remedy")
-    func tellsCures() throws {
+    func tellsRemedies() throws {
         let scene = try ProgramScene()
         try #require(try BootstrapTests.bootstrap(scene, "a").status == 0)
 
@@ -152,6 +152,6 @@ struct HelpTests {
 
         #expect(nowhere.isOneSentenceOfEach, "\(nowhere.errors)")
         #expect(silent.status == 3)
-        #expect(silent.saysCauseAndCure, "\(silent.errors)")
+        #expect(silent.saysCauseAndRemedy, "\(silent.errors)")
     }
 }

@@ -134,7 +134,7 @@ struct JoinRefusalTests {
 
         let outcome = try served.join(token, "bravo")
 
-        #expect(outcome.status == 3 && outcome.saysCauseAndCure, "\(outcome.errors)")
+        #expect(outcome.status == 3 && outcome.saysCauseAndRemedy, "\(outcome.errors)")
         #expect(outcome.errors.contains("No Server Pool Master can be reached"), "\(outcome.errors)")
         #expect(!served.isThere("bravo"))
         try served.scene.begin(agentIn: served.directory)

@@ -10,7 +10,7 @@ actor KillLoad {
     static let killsOfRound = 50
     /// The number of virtual machines whose tags are read back each time.
     private static let machinesKept = 4
-    private static let patience = Duration.seconds(60)
+    private static let timeout = Duration.seconds(60)
 
     /// The results of the writes.
     struct Counts: CustomStringConvertible {
@@ -93,10 +93,10 @@ actor KillLoad {
 
     /// Waits until another write has been acknowledged since the last call.
     func awaitAcknowledgement() async throws {
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = ContinuousClock.now + Self.timeout
         while counts.acknowledged == acknowledgedBefore {
             guard ContinuousClock.now < deadline else {
-                Issue.record("no write was acknowledged for \(Self.patience); \(counts); \(unexpected.prefix(3))")
+                Issue.record("no write was acknowledged for \(Self.timeout); \(counts); \(unexpected.prefix(3))")
                 throw ProgramScene.Impatience()
             }
             try await Task.sleep(for: .milliseconds(5))
@@ -144,7 +144,7 @@ actor KillLoad {
     ///
     /// - Returns: the answer; nil if an earlier attempt with an unknown outcome has already succeeded.
     private func patiently<Value: Sendable>(_ body: @Sendable () async throws(ClientError) -> Value) async throws -> Value? {
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = ContinuousClock.now + Self.timeout
         var isInDoubt = false
         while true {
             do {

@@ -42,7 +42,7 @@ struct ListeningTests {
         try scene.eventually("the simulated host") { FileManager.default.fileExists(atPath: "\(directory)/simulated.sock") }
         let address = addresses[port == .peer ? 0 : 1]
         let number = try #require(address.split(separator: ":").last.flatMap { Int($0) })
-        let setting = port == .peer ? "peerAddress" : "queryAddress"
+        let setting = port == .peer ? "peerAddress" : "apiAddress"
 
         var taken: TakenPort? = try TakenPort(number)
         let outcome = try scene.run("agent", "run", "--data", directory, "--log-level", "critical")

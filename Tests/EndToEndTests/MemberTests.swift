@@ -10,11 +10,11 @@ import Testing
 @Suite("Each single server of a pool", .serialized, .timeLimit(.minutes(5)))
 struct MemberTests {
     /// Makes a client that uses only this server.
-    private static func client(of server: PoolFile.Server, in pool: KilledPool, patience: Duration) throws -> PoolClient {
+    private static func client(of server: PoolFile.Server, in pool: KilledPool, timeout: Duration) throws -> PoolClient {
         var file = pool.file
         file.servers = [server]
         var limits = ClientLimits()
-        limits.patience = patience
+        limits.timeout = timeout
         return try PoolClient(file: file, limits: limits, eventLoopGroup: MultiThreadedEventLoopGroup.singleton)
     }
 
@@ -47,7 +47,7 @@ struct MemberTests {
     @Test("is ready only while it has contact with a majority")
     func readiness() async throws {
         let pool = try KilledPool(servers: 3)
-        let clients = try pool.file.servers.map { try Self.client(of: $0, in: pool, patience: .milliseconds(200)) }
+        let clients = try pool.file.servers.map { try Self.client(of: $0, in: pool, timeout: .milliseconds(200)) }
         for (client, server) in zip(clients, pool.file.servers) {
             try await eventually("\(server.name) to be ready") { await isReady(client) }
         }
@@ -67,7 +67,7 @@ struct MemberTests {
     @Test("reports the progress of a task on another server")
     func progress() async throws {
         let pool = try KilledPool(servers: 3)
-        let clients = try pool.file.servers.map { try Self.client(of: $0, in: pool, patience: .seconds(10)) }
+        let clients = try pool.file.servers.map { try Self.client(of: $0, in: pool, timeout: .seconds(10)) }
         var place: String?
         try await eventually("web01 to run") {
             let machine = try await clients[0].machine("web01")

@@ -21,7 +21,7 @@ struct MovedServerTests {
     func movesAll() throws {
         var addresses: [String] = []
         for name in names {
-            let query = try AgentConfiguration(DataDirectory(pool.directory(name))).queryAddress
+            let query = try AgentConfiguration(DataDirectory(pool.directory(name))).apiAddress
             let hint = addresses.first.map { ["--peer", "alpha=\($0)"] } ?? []
             addresses.append(try BootstrapTests.ports()[0])
             let moved = try pool.scene.run(

@@ -180,11 +180,11 @@ enum LayoutRoot {
 /// Checks of error messages.
 extension ProgramScene.Outcome {
     /// Whether the command was refused with one line on standard error: one sentence for the cause, one for the remedy.
-    var isOneSentenceOfEach: Bool { status == 1 && saysCauseAndCure }
+    var isOneSentenceOfEach: Bool { status == 1 && saysCauseAndRemedy }
 
     /// Whether standard error has a sentence for the cause and one for the remedy. They are on one line, or indented details are between
     /// them.
-    var saysCauseAndCure: Bool {
+    var saysCauseAndRemedy: Bool {
         let lines = errors.split(separator: "\n")
         let main = lines.filter { !$0.hasPrefix("  ") }
         let line = main.joined(separator: " ")

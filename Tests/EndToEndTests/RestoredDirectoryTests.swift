@@ -45,7 +45,7 @@ struct RestoredDirectoryTests {
         let refused = try (0..<2).map { _ in try pool.scene.end(of: pool.scene.launch(arguments)) }
 
         for outcome in refused {
-            #expect(outcome.status == 1 && outcome.saysCauseAndCure, "\(outcome.errors)")
+            #expect(outcome.status == 1 && outcome.saysCauseAndRemedy, "\(outcome.errors)")
             #expect(outcome.errors.contains("is an old copy"))
             #expect(outcome.errors.contains("run `ovm server remove charlie`"))
         }

@@ -210,9 +210,9 @@ struct StorageUsageTests {
             ("iso upload a.iso --no-wait", "--no-wait works only with"), ("iso upload a.iso --sha256 12", "64 hexadecimal digits"),
             ("storage add OVS", "absolute path"),
         ])
-    func refuses(_ line: String, _ cure: String) throws {
+    func refuses(_ line: String, _ remedy: String) throws {
         let outcome = try ProgramScene().run(line.split(separator: " ").map(String.init) + ["--pool", "/nowhere"])
 
-        #expect(outcome.status == 2 && outcome.errors.contains(cure), "\(outcome.errors)")
+        #expect(outcome.status == 2 && outcome.errors.contains(remedy), "\(outcome.errors)")
     }
 }

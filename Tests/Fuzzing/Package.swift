@@ -11,14 +11,14 @@ let strict: [SwiftSetting] = [
 ]
 
 /// A module of the program. The link `Sources` leads to its folder.
-func room(_ name: String, floor: String, mayImport: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: mayImport, path: "Sources/\(floor)/\(name)", exclude: ["DESIGN.md"], swiftSettings: strict)
+func module(_ name: String, layer: String, mayImport: [Target.Dependency] = []) -> Target {
+    .target(name: name, dependencies: mayImport, path: "Sources/\(layer)/\(name)", exclude: ["DESIGN.md"], swiftSettings: strict)
 }
 
 /// Some files of a module. The other files would need the packages of the program. Fuzz targets can use the internal types.
-func part(of name: String, floor: String, _ files: [String], mayImport: [Target.Dependency]) -> Target {
+func part(of name: String, layer: String, _ files: [String], mayImport: [Target.Dependency]) -> Target {
     .target(
-        name: name, dependencies: mayImport, path: "Sources/\(floor)/\(name)", sources: files.map { "\($0).swift" },
+        name: name, dependencies: mayImport, path: "Sources/\(layer)/\(name)", sources: files.map { "\($0).swift" },
         swiftSettings: strict + [.unsafeFlags(["-enable-testing"])])
 }
 
@@ -32,14 +32,14 @@ func fuzz(_ name: String, of rooms: [Target.Dependency]) -> Target {
 let package = Package(
     name: "ovm-fuzzing",
     targets: [
-        room("VMConfigFile", floor: "Core"),
+        module("VMConfigFile", layer: "Core"),
         fuzz("VMConfigFileFuzz", of: ["VMConfigFile"]),
         fuzz("VMConfigFileGrowthFuzz", of: ["VMConfigFile"]),
         fuzz("EditorFuzz", of: ["VMConfigFile"]),
-        room("PoolModel", floor: "Core"),
-        part(of: "AgentPorts", floor: "Ports", ["VolumePort"], mayImport: ["PoolModel"]),
+        module("PoolModel", layer: "Core"),
+        part(of: "AgentPorts", layer: "Ports", ["VolumePort"], mayImport: ["PoolModel"]),
         part(
-            of: "DiskImages", floor: "Adapters",
+            of: "DiskImages", layer: "Adapters",
             [
                 "Reading/ForeignBytes", "Reading/PlainText", "OpenVirtualization/TarArchive", "OpenVirtualization/XMLReader",
                 "OpenVirtualization/XMLElement", "OpenVirtualization/MachineDescriptor",

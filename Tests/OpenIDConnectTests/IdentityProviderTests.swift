@@ -136,8 +136,8 @@ struct IdentityProviderTests {
             #expect(try await failure(behaviour) == .refused(cause: refusal.cause))
         }
         for (behaviour, refusal) in [(unsigned, TokenRefusal.algorithmRefused), (foreign, .otherAudience)] {
-            let cure = try #require(refusal.cure)
-            #expect(try await failure(behaviour) == .mismatched(cause: refusal.cause, cure: cure))
+            let remedy = try #require(refusal.remedy)
+            #expect(try await failure(behaviour) == .mismatched(cause: refusal.cause, remedy: remedy))
         }
     }
 
@@ -196,7 +196,7 @@ struct IdentityProviderTests {
     @Test("a device login waits for the person, then gives the identity")
     func logsInWithDevice() async throws {
         var behaviour = StandInProvider.Behaviour()
-        behaviour.patience = 1
+        behaviour.timeout = 1
         let scene = try await Scene(behaviour)
 
         let begun = try await scene.port.beginDeviceLogin()

@@ -22,7 +22,7 @@ final class StandInProvider: Sendable {
         var claims: [String: String] = [:]
         var head: String?
         /// The number of questions about a device login before the person confirms it.
-        var patience = 0
+        var timeout = 0
         /// Replies instead of the usual ones, by path.
         var replies: [String: Reply] = [:]
     }
@@ -131,8 +131,8 @@ private final class ProviderDesk: Sendable {
             "iat": "\(StandInProvider.now)",
         ]
         if form["device_code"] == "d-1" {
-            state.behaviour.patience -= 1
-            guard state.behaviour.patience < 0 else { return .answer(400, #"{"error": "authorization_pending"}"#) }
+            state.behaviour.timeout -= 1
+            guard state.behaviour.timeout < 0 else { return .answer(400, #"{"error": "authorization_pending"}"#) }
         } else {
             // A code is valid once (RFC 6749 §4.1.2).
             guard let login = state.codes.removeValue(forKey: form["code"] ?? ""), login.returnAddress == form["redirect_uri"],

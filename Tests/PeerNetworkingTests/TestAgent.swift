@@ -115,7 +115,7 @@ func large(_ number: Int, bytes: Int) -> PeerMessage {
     return .raft(
         RaftMessage(
             term: Term(1),
-            body: .snapshotPart(
+            body: .stateSnapshotPart(
                 index: LogIndex(1), term: Term(1), configuration: RaftConfiguration(voters: [ServerID(1)]), offset: number * bytes,
                 totalSize: 1 << 40, data: data)))
 }

@@ -128,11 +128,12 @@ struct FilterTests {
             try PlacementScene.server(3, "gamma", facts: PlacementScene.facts(roots: [])),
         ]
         func reached(_ root: String?) throws -> [String] {
-            let place = ImagePlace(server: ServerID(1), name: try #require(ServerName("alpha")), root: root)
+            let place = SavedStatePlace(server: ServerID(1), name: try #require(ServerName("alpha")), root: root)
             let decision = PlacementPlanner.decide(
                 PlacementQuestion(
-                    requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4, image: place))
-            for case .refused(let refusal) in decision.verdicts.map(\.finding) { #expect(refusal == .imageNotReached(place)) }
+                    requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4, savedState: place
+                ))
+            for case .refused(let refusal) in decision.verdicts.map(\.finding) { #expect(refusal == .savedStateNotReached(place)) }
             return decision.verdicts.filter { if case .score = $0.finding { true } else { false } }.map(\.name.text)
         }
 
@@ -151,15 +152,16 @@ struct FilterTests {
                     bridges: plain.bridges, storageRoots: plain.storageRoots, domainTypes: plain.domainTypes, hypervisor: version))
         }
         let servers = [try server(1, "alpha", "4.20.4-pre"), try server(2, "beta", "4.17.7"), try server(3, "gamma", "4.20.1")]
-        func decide(image: ImagePlace? = nil, move: MovePlace? = nil) -> PlacementDecision {
+        func decide(savedState: SavedStatePlace? = nil, move: MovePlace? = nil) -> PlacementDecision {
             PlacementPlanner.decide(
                 PlacementQuestion(
-                    requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4, image: image,
+                    requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4,
+                    savedState: image,
                     move: move))
         }
         let (alpha, name) = (ServerID(1), servers[0].name)
 
-        let resume = decide(image: ImagePlace(server: alpha, name: name, root: "/OVS", hypervisor: "4.20.4-pre"))
+        let resume = decide(savedState: SavedStatePlace(server: alpha, name: name, root: "/OVS", hypervisor: "4.20.4-pre"))
         let migration = decide(move: MovePlace(server: alpha, name: name, facts: try #require(servers[0].facts)))
 
         for decision in [resume, migration] {
@@ -174,18 +176,19 @@ struct FilterTests {
         let web = try #require(VirtualMachineName("web"))
         let lost = try PlacementScene.server(1, "alpha", availability: .lost)
         let bare = try PlacementScene.server(2, "beta", facts: PlacementScene.facts(roots: []))
-        let image = ImagePlace(server: lost.server, name: lost.name, root: "/OVS")
+        let image = SavedStatePlace(server: lost.server, name: lost.name, root: "/OVS")
 
         let absent = PlacementScene.decide(PlacementScene.machine(), among: [lost])
         let full = PlacementScene.decide(PlacementScene.machine(memory: 900_000), among: [lost, bare])
         let unmounted = PlacementPlanner.decide(
             PlacementQuestion(
-                requirements: PlacementScene.machine(), preferredServers: [], candidates: [lost, bare], overcommitRatio: 4, image: image))
+                requirements: PlacementScene.machine(), preferredServers: [], candidates: [lost, bare], overcommitRatio: 4,
+                savedState: image))
 
-        #expect(absent.cure(for: web).hasPrefix("Try again when server alpha is back."))
-        #expect(full.cure(for: web).hasPrefix("Stop other virtual machines on server beta, or give web less memory"))
-        #expect(full.cure(for: web, status: .suspended) == "Stop other virtual machines on server beta.")
-        #expect(unmounted.cure(for: web).hasPrefix("Mount /OVS on a running server"))
+        #expect(absent.remedy(for: web).hasPrefix("Try again when server alpha is back."))
+        #expect(full.remedy(for: web).hasPrefix("Stop other virtual machines on server beta, or give web less memory"))
+        #expect(full.remedy(for: web, status: .suspended) == "Stop other virtual machines on server beta.")
+        #expect(unmounted.remedy(for: web).hasPrefix("Mount /OVS on a running server"))
     }
 
     @Test("the advice for a migration is about the requested target, and never about the source")
@@ -199,38 +202,38 @@ struct FilterTests {
         }
         let decision = PlacementDecision(chosen: nil, verdicts: verdicts)
 
-        #expect(decision.cure(for: web).contains("maintenance off alpha"))
-        #expect(decision.cure(for: web, source: ServerID(1)).hasPrefix("Start the agent on server beta"))
-        #expect(decision.cure(for: web, source: ServerID(1), target: ServerID(3)).hasPrefix("Create the bridge xenbr1 on server gamma"))
-        #expect(decision.cure(for: web, source: ServerID(1), target: ServerID(4)).hasPrefix("Start the agent on server beta"))
+        #expect(decision.remedy(for: web).contains("maintenance off alpha"))
+        #expect(decision.remedy(for: web, source: ServerID(1)).hasPrefix("Start the agent on server beta"))
+        #expect(decision.remedy(for: web, source: ServerID(1), target: ServerID(3)).hasPrefix("Create the bridge xenbr1 on server gamma"))
+        #expect(decision.remedy(for: web, source: ServerID(1), target: ServerID(4)).hasPrefix("Start the agent on server beta"))
     }
 
     @Test("the advice removes the obstacle that the refusal names")
     func advisesForEachReason() throws {
         let web = try #require(VirtualMachineName("web"))
         let names = try ["alpha", "beta"].map { try #require(ServerName($0)) }
-        func cure(_ refusals: PlacementRefusal...) -> String {
+        func remedy(_ refusals: PlacementRefusal...) -> String {
             let verdicts = refusals.enumerated().map {
                 PlacementVerdict(server: ServerID(UInt64($0.offset + 1)), name: names[$0.offset], finding: .refused($0.element))
             }
-            return PlacementDecision(chosen: nil, verdicts: verdicts).cure(for: web)
+            return PlacementDecision(chosen: nil, verdicts: verdicts).remedy(for: web)
         }
 
-        #expect(cure(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(cure(.storageNotSeen(path: "/a")).hasPrefix("Check that the disk's storage is mounted"))
-        #expect(cure(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
-        #expect(cure(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
+        #expect(remedy(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
+        #expect(remedy(.storageNotSeen(path: "/a")).hasPrefix("Check that the disk's storage is mounted"))
+        #expect(remedy(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
+        #expect(remedy(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
         #expect(
-            cure(.notPreferred, .lost).hasSuffix(
+            remedy(.notPreferred, .lost).hasSuffix(
                 "clear the list of preferred servers, so that the pool may use any server: `ovm vm set web --preferred \"\"`."))
-        #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
-        #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).contains("ovm storage add /srv"))
-        #expect(cure(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).contains("--preferred SERVER"))
-        let image = ImagePlace(server: ServerID(2), name: names[1], root: nil)
-        #expect(cure(.imageNotReached(image), .stopped).hasPrefix("Start the agent on server beta"))
-        #expect(cure(.runsThere).contains("Add another server to the pool"))
+        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
+        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).contains("ovm storage add /srv"))
+        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).contains("--preferred SERVER"))
+        let image = SavedStatePlace(server: ServerID(2), name: names[1], root: nil)
+        #expect(remedy(.savedStateNotReached(image), .stopped).hasPrefix("Start the agent on server beta"))
+        #expect(remedy(.runsThere).contains("Add another server to the pool"))
         let otherProcessor = PlacementRefusal.processorDiffers(ProcessorGap(features: ["avx2"], vendor: nil), from: names[1])
-        #expect(cure(otherProcessor).contains("`ovm vm stop web`") && cure(otherProcessor).contains("`ovm vm start web`"))
+        #expect(remedy(otherProcessor).contains("`ovm vm stop web`") && remedy(otherProcessor).contains("`ovm vm start web`"))
     }
 
     @Test("the reason of a choice is true also if the chosen server has fewer free resources than another")
@@ -272,12 +275,12 @@ struct FilterTests {
             try server(1, "alpha", try facts("A", 0b1001)), try server(2, "beta", try facts("A", 0b1011)),
             try server(3, "gamma", try facts("A", 0b0001)), try server(4, "delta", try facts("B", 0b1001)), try server(5, "epsilon", nil),
         ]
-        let place = ImagePlace(
+        let place = SavedStatePlace(
             server: ServerID(1), name: try #require(ServerName("alpha")), root: "/OVS", processor: try facts("A", 0b1001))
 
         let verdicts = PlacementPlanner.decide(
             PlacementQuestion(
-                requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4, image: place)
+                requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4, savedState: place)
         ).verdicts
 
         var reasons: [String: String] = [:]
@@ -295,7 +298,7 @@ struct FilterTests {
     func refusalsSpeak() throws {
         let refusals: [PlacementRefusal] = [
             .notPreferred, .leftOut, .inMaintenance, .lost, .stopped, .joining, .withoutRole,
-            .imageNotReached(ImagePlace(server: ServerID(1), name: try #require(ServerName("alpha")), root: "/OVS")),
+            .savedStateNotReached(SavedStatePlace(server: ServerID(1), name: try #require(ServerName("alpha")), root: "/OVS")),
             .processorDiffers(ProcessorGap(features: ["avx"], vendor: nil), from: try #require(ServerName("alpha"))),
             .domainTypeNotSupported(.pv),
             .storageNotSeen(path: "/a"), .bridgeMissing("b"), .notEnoughMemory(needed: Mebibytes(2), free: Mebibytes(1)),

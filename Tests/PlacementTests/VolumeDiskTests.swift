@@ -31,18 +31,18 @@ struct VolumeDiskTests {
         #expect(try Self.refusals(disk, home: ServerID(2)) == [nil, .storageNotSeen, nil])
     }
 
-    @Test("no server takes a machine whose volume is incomplete, and the cure names a command")
+    @Test("no server takes a machine whose volume is incomplete, and the remedy names a command")
     func refusesIncompleteVolumes() throws {
-        let cures: [(VolumeDefect, String)] = [
+        let remedies: [(VolumeDefect, String)] = [
             (.unfinished(TaskID(12)), "`ovm task watch 12`."), (.deleting(TaskID(12)), "`ovm disk show data`."),
             (.failed, "`ovm disk show data` shows the error."),
         ]
-        for (defect, cure) in cures {
+        for (defect, remedy) in remedies {
             let disk = try Self.disk("/OVS/a.img", on: [ServerID(1)], defect)
 
             #expect(try Self.refusals(disk) == [.volumeIncomplete, .volumeIncomplete, .volumeIncomplete])
             let refusal = PlacementRefusal.volumeIncomplete(disk.volume, defect)
-            #expect(refusal.cure(for: try #require(VirtualMachineName("web")))?.hasSuffix(cure) == true)
+            #expect(refusal.remedy(for: try #require(VirtualMachineName("web")))?.hasSuffix(remedy) == true)
         }
     }
 }

@@ -13,7 +13,7 @@ import Testing
 private struct InterruptedFounding: StorageFounding {
     let meanwhile: @Sendable () -> Void
 
-    func create(path: String, initial: RaftStoredState) throws(StorageError) {
+    func create(path: String, initial: RaftStoredState) throws(LogStoreError) {
         meanwhile()
         guard FileManager.default.createFile(atPath: path, contents: Data("stored".utf8)) else {
             throw .cannotOpen(path: path, reason: "the test's folder is gone")
@@ -39,7 +39,7 @@ final class SetupTests {
         let ports = try FreePorts.choose(2)
         return try ServerSetup(
             directory: DataDirectory("\(folder)/data"), name: "alpha", peerAddress: "127.0.0.1:\(ports[0])",
-            queryAddress: "127.0.0.1:\(ports[1])", hypervisor: .simulated, storageRoots: storageRoots)
+            apiAddress: "127.0.0.1:\(ports[1])", hypervisor: .simulated, storageRoots: storageRoots)
     }
 
     private func files() -> [String] {

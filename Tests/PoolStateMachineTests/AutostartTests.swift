@@ -33,7 +33,7 @@ struct AutostartTests {
         case "being stopped": try scene.stop(id)
         case "being suspended": scene.apply(.suspendMachine(id))
         case "being rebooted": scene.apply(.rebootMachine(id, force: false))
-        case "being migrated": scene.apply(.migrateMachine(id, MigrationWish()))
+        case "being migrated": scene.apply(.migrateMachine(id, MigrationRequest()))
         case "powered off by its guest": scene.observe(id, .ended(.poweredOffItself, isTooSoon: false))
         case "rebooted by its guest": scene.observe(id, .ended(.rebootedItself, isTooSoon: false))
         case "opted out": scene.apply(.changeMachine(id, MachineChange(autostart: AutostartChange(isOn: false))))
@@ -125,13 +125,13 @@ struct AutostartTests {
         }
         let full = try outlook(ids[2])
         let third = scene.apply(.startMachine(ids[2]), by: Self.master)
-        let obstacle = scene.state.obstacle(toStarting: try Self.machine("c", in: scene))
+        let blockedReason = scene.state.blockedReason(toStarting: try Self.machine("c", in: scene))
         try scene.start(ids[3])
         scene.observe(ids[0], .running)
 
         #expect(planned == .busy && full == .busy)
         expectRefused(third, .noServerFits)
-        #expect(obstacle == "The pool is starting other virtual machines first, and will start this one afterwards.")
+        #expect(blockedReason == "The pool is starting other virtual machines first, and will start this one afterwards.")
         #expect(try outlook(ids[2]) == .ready(on: PoolScene.two))
         #expect(scene.state.inconsistency == nil)
     }
@@ -157,7 +157,7 @@ struct AutostartTests {
         for words in ["Error on alpha: \"Fault", "Error on beta: \"Fault", "Error on gamma: \"Fault", "Fault 1.", "Fault 2.", "Fault 3."] {
             #expect(machine.cause.contains(words), "\(machine.cause)")
         }
-        #expect(scene.state.obstacle(toStarting: machine) == machine.cause && machine.intent == .running)
+        #expect(scene.state.blockedReason(toStarting: machine) == machine.cause && machine.intent == .running)
         expectRefused(scene.apply(.startMachine(id), by: Self.master), .notAllowed)
         #expect(scene.state.awaitedStarts.isEmpty && scene.state.inconsistency == nil)
         scene.apply(.resetMachineStatus(id))
@@ -189,13 +189,13 @@ struct AutostartTests {
 
         scene.open(PoolScene.one, boot: 2, facts: PoolScene.facts(root: false))
         let early = try outlook()
-        let obstacle = scene.state.obstacle(toStarting: try #require(scene.state.machines[id]))
+        let blockedReason = scene.state.blockedReason(toStarting: try #require(scene.state.machines[id]))
         let refused = scene.apply(.startMachine(id), by: Self.master)
         let session = try #require(scene.state.servers[PoolScene.one]?.session)
         scene.apply(.serverFacts(server: PoolScene.one, session: session, PoolScene.facts()), by: .server(PoolScene.one))
 
         #expect(early == .impossible)
-        #expect(obstacle?.contains("alpha has not mounted the shared storage /OVS") == true, "\(obstacle ?? "")")
+        #expect(blockedReason?.contains("alpha has not mounted the shared storage /OVS") == true, "\(blockedReason ?? "")")
         expectRefused(refused, .noServerFits)
         #expect(try outlook() == .ready(on: PoolScene.one))
     }
@@ -206,10 +206,10 @@ struct AutostartTests {
         let id = try scene.runMachine("large", memory: 7_000, on: PoolScene.two)
         for server in [PoolScene.one, PoolScene.two] { scene.open(server, boot: 2, facts: PoolScene.facts(total: 4_000)) }
 
-        let obstacle = scene.state.obstacle(toStarting: try #require(scene.state.machines[id]))
+        let blockedReason = scene.state.blockedReason(toStarting: try #require(scene.state.machines[id]))
 
         #expect(
-            obstacle == """
+            blockedReason == """
                 The virtual machine needs 7000 MiB of memory, but the largest server has only 2000 MiB for virtual machines. \
                 Make the virtual machine smaller: `ovm vm set large --memory 2000M`.
                 """)
@@ -224,13 +224,13 @@ struct AutostartTests {
         scene.apply(.changeMachine(first, MachineChange(autostart: AutostartChange(order: 1))))
         scene.open(PoolScene.two, boot: 2, facts: PoolScene.facts(total: 4_000))
         scene.reach(PoolScene.three, false)
-        func obstacle(_ id: VirtualMachineID) throws -> String {
-            scene.state.obstacle(toStarting: try #require(scene.state.machines[id])) ?? "none"
+        func blockedReason(_ id: VirtualMachineID) throws -> String {
+            scene.state.blockedReason(toStarting: try #require(scene.state.machines[id])) ?? "none"
         }
 
-        let (room, order, servers) = (try obstacle(large), try obstacle(last), try obstacle(first))
+        let (room, order, servers) = (try blockedReason(large), try blockedReason(last), try blockedReason(first))
         scene.apply(.startMachine(first), by: Self.master)
-        let started = try obstacle(first)
+        let started = try blockedReason(first)
 
         #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
         #expect(room.contains("`ovm vm explain large`"), "\(room)")

@@ -85,7 +85,7 @@ struct DeathTests {
         pool.scene.apply(
             isReleased
                 ? .released(server: PoolScene.two, session: session)
-                : .sessionBlocked(server: PoolScene.two, session: session, obstacle: "A service is on."), by: .server(PoolScene.two))
+                : .sessionBlocked(server: PoolScene.two, session: session, blockedReason: "A service is on."), by: .server(PoolScene.two))
         if !isReleased {
             expectRefused(try pool.declare(), .serverAlive)
             pool.scene.reach(PoolScene.two, false)
@@ -95,7 +95,7 @@ struct DeathTests {
 
         let (machine, beta) = (try pool.machine, try pool.beta)
         #expect(outcome == .done(.none))
-        #expect(machine.status == .poweredOff && beta.obstacle == nil)
+        #expect(machine.status == .poweredOff && beta.blockedReason == nil)
     }
 
     @Test("a repeated declaration changes nothing")
@@ -157,7 +157,7 @@ struct DeathTests {
         let coming = try scene.runMachine("db", on: PoolScene.one)
         for (id, target) in [(leaving, PoolScene.three), (coming, PoolScene.two)] {
             scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
-            guard case .done(.task) = scene.apply(.migrateMachine(id, MigrationWish(target: target))) else {
+            guard case .done(.task) = scene.apply(.migrateMachine(id, MigrationRequest(target: target))) else {
                 return #expect(Bool(false), "the migration was refused")
             }
         }
@@ -177,7 +177,7 @@ struct DeathTests {
     }
 
     @Test("memory on the server's own disk stays bound to it, and the removal names the command that discards it")
-    func keepsOwnImages() throws {
+    func keepsOwnSavedStates() throws {
         var scene = try PoolScene(servers: 3)
         scene.open(PoolScene.two, facts: PoolScene.facts(root: false))
         let id = try scene.runMachine(on: PoolScene.two)
@@ -190,23 +190,23 @@ struct DeathTests {
         let removal = scene.apply(.removeServer(PoolScene.two))
         try scene.stop(id, force: true)
 
-        #expect(suspended.status == .suspended && suspended.image?.server == PoolScene.two && suspended.image?.root == nil)
+        #expect(suspended.status == .suspended && suspended.savedState?.server == PoolScene.two && suspended.savedState?.root == nil)
         expectRefused(removal, .serverInUse)
         guard case .refused(let refusal) = removal else { return }
         #expect(refusal.message.contains("`ovm vm stop web --force`"))
         #expect(scene.apply(.removeServer(PoolScene.two)) == .done(.none))
     }
 
-    @Test("the pool does not wait for the server to delete an image, nor for its unmanaged domains to go")
+    @Test("the pool does not wait for the server to delete a saved state, nor for its unmanaged domains to go")
     func waitsForNothing() throws {
         var scene = try PoolScene(servers: 3)
         let discarded = try scene.runMachine("web", on: PoolScene.two)
         scene.apply(.suspendMachine(discarded))
         scene.observe(discarded, .suspended)
-        scene.observe(discarded, .stopped(.requested, cause: "Its memory is in its image."))
+        scene.observe(discarded, .stopped(.requested, cause: "Its memory is in its saved state."))
         let task = try scene.stop(discarded, force: true)
         let seen = try scene.createMachine("db")
-        scene.see([StrayDomain(machine: seen, domain: 7)], by: PoolScene.two)
+        scene.see([UnmanagedDomain(machine: seen, domain: 7)], by: PoolScene.two)
         scene.reach(PoolScene.two, false)
 
         scene.apply(.declareDead(server: PoolScene.two, session: SessionNumber(1)))
@@ -246,7 +246,7 @@ struct DeathTests {
         let stop = try pool.scene.stop(pool.id)
         let waiting = pool.scene.state.tasks[stop]?.cause
         pool.scene.reach(PoolScene.two, true)
-        pool.scene.see([StrayDomain(machine: seen, domain: 7)], by: PoolScene.two)
+        pool.scene.see([UnmanagedDomain(machine: seen, domain: 7)], by: PoolScene.two)
         pool.scene.reach(PoolScene.two, false)
 
         for refusal in refusals { #expect(message(refusal).contains(command), "\(refusal)") }

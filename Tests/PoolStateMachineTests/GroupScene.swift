@@ -44,7 +44,7 @@ struct TwoGroups {
 
     init(servers: Int = 1, quota: GroupQuota = GroupQuota()) throws {
         scene = try PoolScene(servers: servers)
-        scene.apply(.changeSettings(PoolSettingsChange(releasedPaths: ["/OVS"])))
+        scene.apply(.changeSettings(PoolSettingsChange(allowedDiskPaths: ["/OVS"])))
         shop = try scene.createGroup("shop", quota: quota)
         lab = try scene.createGroup("lab")
         sara = try scene.createAccount("sara", groups: [shop]).principal

@@ -7,7 +7,7 @@ struct HostAccessTests {
     /// A pool with released storage and a user.
     private func users(_ released: [String] = ["/OVS/users"]) throws -> (scene: PoolScene, user: Principal) {
         var scene = try PoolScene()
-        try #require(scene.apply(.changeSettings(PoolSettingsChange(releasedPaths: released))) == .done(.none))
+        try #require(scene.apply(.changeSettings(PoolSettingsChange(allowedDiskPaths: released))) == .done(.none))
         let user = try scene.createAccount("ulla").principal
         return (scene, user)
     }
@@ -43,7 +43,7 @@ struct HostAccessTests {
 
             expectRefused(outcome, .administratorNeeded)
             guard case .refused(let refusal) = outcome else { return }
-            #expect(refusal.message.split(separator: ". ").count == 2, "more than a cause and a cure: \(refusal.message)")
+            #expect(refusal.message.split(separator: ". ").count == 2, "more than a cause and a remedy: \(refusal.message)")
             #expect(settings == nil || refusal.message.contains(": `bootloader`; `script` for vif 0."), "\(refusal.message)")
         }
         let definition = try PoolScene.definition(hostSettings: ["bootloader"])
@@ -143,7 +143,7 @@ struct HostAccessTests {
     func refusesOtherPath(path: String, advice: String) throws {
         var (scene, _) = try users()
 
-        let outcome = scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: [path])))
+        let outcome = scene.apply(.changeSettings(PoolSettingsChange(disallowedDiskPaths: [path])))
 
         expectRefused(outcome, .invalidValue)
         if case .refused(let refusal) = outcome { #expect(refusal.message.contains(advice), "\(refusal.message)") }
@@ -170,20 +170,20 @@ struct HostAccessTests {
     func reportsOpenPath() throws {
         var (scene, _) = try users(["/OVS/users", "/OVS/users/anna"])
 
-        scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users/anna"])))
+        scene.apply(.changeSettings(PoolSettingsChange(disallowedDiskPaths: ["/OVS/users/anna"])))
 
-        #expect(scene.state.settings.releasedPaths == ["/OVS/users"])
+        #expect(scene.state.settings.allowedDiskPaths == ["/OVS/users"])
         #expect(scene.state.events.events.last?.text.contains("Users can still use the folder") == true)
     }
 
     @Test("released paths are stored in their shortest spelling, and each change is an event")
     func storesPaths() throws {
         var (scene, _) = try users(["/OVS//users/", "/dev/./mapper"])
-        #expect(scene.state.settings.releasedPaths == ["/OVS/users", "/dev/mapper"])
+        #expect(scene.state.settings.allowedDiskPaths == ["/OVS/users", "/dev/mapper"])
 
-        scene.apply(.changeSettings(PoolSettingsChange(unreleasedPaths: ["/OVS/users//"])))
+        scene.apply(.changeSettings(PoolSettingsChange(disallowedDiskPaths: ["/OVS/users//"])))
 
-        #expect(scene.state.settings.releasedPaths == ["/dev/mapper"])
+        #expect(scene.state.settings.allowedDiskPaths == ["/dev/mapper"])
         let withdrawal = "Accounts with the role `user` or `manager` are no longer allowed to attach disk files from /OVS/users."
         #expect(scene.state.events.events.last?.text == withdrawal)
     }
@@ -197,10 +197,10 @@ struct HostAccessTests {
     func refusesPaths(path: String) throws {
         var scene = try PoolScene()
 
-        expectRefused(scene.apply(.changeSettings(PoolSettingsChange(releasedPaths: [path]))), .invalidValue)
+        expectRefused(scene.apply(.changeSettings(PoolSettingsChange(allowedDiskPaths: [path]))), .invalidValue)
 
-        let many = (0...PoolLimits.releasedPaths).map { "/OVS/\($0)" }
-        expectRefused(scene.apply(.changeSettings(PoolSettingsChange(releasedPaths: many))), .invalidValue)
+        let many = (0...PoolLimits.allowedDiskPaths).map { "/OVS/\($0)" }
+        expectRefused(scene.apply(.changeSettings(PoolSettingsChange(allowedDiskPaths: many))), .invalidValue)
         #expect(scene.state.settings == PoolSettings())
     }
 }

@@ -111,12 +111,12 @@ struct MachineVolumeTests {
         let start = PoolCommand.startMachine(machine.id)
 
         let outlook = pool.scene.state.outlook(ofStarting: machine)
-        let obstacle = pool.scene.state.obstacle(toStarting: machine)
+        let blockedReason = pool.scene.state.blockedReason(toStarting: machine)
         let early = pool.scene.apply(start, by: .master(PoolScene.one))
         pool.scene.report(Self.task(of: machine), .done(StorageFindings(size: Mebibytes(1_000))))
 
         #expect(machine.waitsForStart && pool.scene.state.awaitedStarts == [AwaitedStart.orderOfNew: [machine.id]])
-        #expect(outlook == .impossible && obstacle?.contains("will start when its disk \"web\" is ready") == true)
+        #expect(outlook == .impossible && blockedReason?.contains("will start when its disk \"web\" is ready") == true)
         expectRefused(early, .noServerFits)
         #expect(pool.scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))
         _ = try pool.scene.task(pool.scene.apply(start, by: .master(PoolScene.one)))
@@ -192,7 +192,7 @@ struct MachineVolumeTests {
         try pool.scene.start(machine.id)
         pool.scene.observe(machine.id, .running)
         let source = pool.scene.state.machines[machine.id]?.placement?.server
-        let migration = pool.scene.apply(.migrateMachine(machine.id, MigrationWish()))
+        let migration = pool.scene.apply(.migrateMachine(machine.id, MigrationRequest()))
 
         let refusals = verdicts.map { if case .refused(let refusal) = $0.finding { refusal.message } else { "" } }
         #expect(refusals == ["", "", "does not see the repository \"main\", which contains /repo/disks/data.img"])

@@ -15,14 +15,14 @@ struct MigrationTests {
             scene = try PoolScene(servers: 3)
             id = try scene.runMachine(on: PoolScene.two)
             scene.apply(.changeMachine(id, MachineChange(preferredServers: [])))
-            if isBegun { task = try begin(MigrationWish(target: PoolScene.three, bandwidth: bandwidth)) }
+            if isBegun { task = try begin(MigrationRequest(target: PoolScene.three, bandwidth: bandwidth)) }
         }
 
         var machine: VirtualMachine { get throws { try #require(scene.state.machines[id]) } }
         func reserved(_ server: ServerID) -> Mebibytes { scene.state.reservations(on: server).memory }
         func ended(_ task: TaskID) -> PoolTaskState? { scene.state.tasks[task]?.state }
 
-        mutating func begin(_ wish: MigrationWish) throws -> TaskID {
+        mutating func begin(_ wish: MigrationRequest) throws -> TaskID {
             let outcome = scene.apply(.migrateMachine(id, wish))
             guard case .done(.task(let task)) = outcome else { throw SceneError(outcome: outcome) }
             return task
@@ -30,7 +30,7 @@ struct MigrationTests {
 
         /// A report of the target, in its current session.
         @discardableResult
-        mutating func report(_ word: MigrationWord, by server: ServerID = PoolScene.three, epoch: UInt64 = 2) -> CommandOutcome {
+        mutating func report(_ word: MigrationReport, by server: ServerID = PoolScene.three, epoch: UInt64 = 2) -> CommandOutcome {
             let session = scene.state.servers[server]?.session ?? .none
             return scene.apply(
                 .migrationReported(id, server: server, session: session, epoch: PlacementEpoch(epoch), word), by: .server(server))
@@ -131,7 +131,7 @@ struct MigrationTests {
         pool.scene.open(PoolScene.three)
         pool.scene.observe(pool.id, .running)
         guard try pool.machine.status == .running else { return }
-        _ = try pool.begin(MigrationWish(target: PoolScene.three))
+        _ = try pool.begin(MigrationRequest(target: PoolScene.three))
         #expect(try pool.machine.migration?.epoch == PlacementEpoch(3))
     }
 
@@ -183,15 +183,15 @@ struct MigrationTests {
 
         pool.scene.open(PoolScene.three, facts: PoolScene.facts(root: false))
         #expect(try hindrance(PoolScene.three) == .storageNotShared)
-        let refused = pool.scene.apply(.migrateMachine(pool.id, MigrationWish(target: PoolScene.three)))
+        let refused = pool.scene.apply(.migrateMachine(pool.id, MigrationRequest(target: PoolScene.three)))
         expectRefused(refused, .noServerFits)
         pool.scene.open(PoolScene.three, facts: PoolScene.facts(total: 2_900))
         #expect(try hindrance(PoolScene.three) == .notEnoughMemory)
-        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationWish(bandwidth: 0))), .invalidValue)
-        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationWish(target: ServerID(9)))), .serverNotFound)
+        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationRequest(bandwidth: 0))), .invalidValue)
+        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationRequest(target: ServerID(9)))), .serverNotFound)
 
         pool.scene.apply(.maintenance(server: PoolScene.one, isOn: true))
-        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationWish())), .noServerFits)
+        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationRequest())), .noServerFits)
         #expect(try pool.machine.status == .running && pool.machine.epoch == PlacementEpoch(1))
     }
 
@@ -230,7 +230,7 @@ struct MigrationTests {
     @Test("an unmanaged domain prevents the handover: the guest resumes at the source")
     func isSeenMeanwhile() throws {
         var pool = try Moving()
-        pool.scene.see([StrayDomain(machine: pool.id, domain: 9)], by: PoolScene.one)
+        pool.scene.see([UnmanagedDomain(machine: pool.id, domain: 9)], by: PoolScene.one)
         pool.report(.received)
         let machine = try pool.machine
         #expect(machine.placement?.server == PoolScene.two && machine.migration == nil && pool.ended(pool.task) == .failed)
@@ -248,10 +248,10 @@ struct MigrationTests {
         pool.scene.apply(.changeMachine(other, MachineChange(preferredServers: [.numbered(PoolScene.one)])))
         try pool.scene.start(other)
         pool.scene.observe(other, .running)
-        expectRefused(pool.scene.apply(.migrateMachine(other, MigrationWish(target: PoolScene.three))), .noServerFits)
+        expectRefused(pool.scene.apply(.migrateMachine(other, MigrationRequest(target: PoolScene.three))), .noServerFits)
         pool.report(.failed(cause: "The connection was lost."))
         pool.scene.apply(.changeMachine(other, MachineChange(preferredServers: [])))
-        guard case .done(.task) = pool.scene.apply(.migrateMachine(other, MigrationWish(target: PoolScene.three))) else {
+        guard case .done(.task) = pool.scene.apply(.migrateMachine(other, MigrationRequest(target: PoolScene.three))) else {
             Issue.record("What nothing hinders any more was refused.")
             return
         }
@@ -291,7 +291,7 @@ struct MigrationTests {
         pool.scene.apply(.unpauseMachine(pool.id))
         pool.scene.observe(pool.id, .running)
         try #require(try pool.machine.placement?.formerSize != nil)
-        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationWish())), .machineStateForbids)
+        expectRefused(pool.scene.apply(.migrateMachine(pool.id, MigrationRequest())), .machineStateForbids)
     }
 
     @Test("reports of another server or of a former session are refused")

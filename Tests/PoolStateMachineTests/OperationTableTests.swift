@@ -50,7 +50,7 @@ struct OperationTableTests {
         case .unpause: .unpauseMachine(id)
         case .suspend: .suspendMachine(id)
         case .resume: .resumeMachine(id)
-        case .migrate: .migrateMachine(id, MigrationWish())
+        case .migrate: .migrateMachine(id, MigrationRequest())
         case .resize: .changeMachine(id, MachineChange(memory: Mebibytes(900)))
         case .changeDevices:
             .changeDevice(
@@ -75,7 +75,7 @@ struct OperationTableTests {
         guard case .done(.machine(let id)) = scene.apply(.createMachine(definition)) else { throw SceneError(outcome: .done(.none)) }
         guard row.status != .poweredOff else { return (scene, id) }
         try scene.start(id)
-        if row.status == .error, !row.isKept { scene.observe(id, .stopped(.startFailed, cause: "Its image is missing.")) }
+        if row.status == .error, !row.isKept { scene.observe(id, .stopped(.startFailed, cause: "Its saved state is missing.")) }
         guard row.status != .initializing, row.status != .error || row.isKept else { return (scene, id) }
         scene.observe(id, .running)
         switch row.status {
@@ -92,9 +92,9 @@ struct OperationTableTests {
             scene.apply(.suspendMachine(id))
             guard row.status != .suspending else { break }
             scene.observe(id, .suspended)
-            scene.observe(id, .stopped(.requested, cause: "Its memory is in its image."))
+            scene.observe(id, .stopped(.requested, cause: "Its memory is in its saved state."))
             if row.status == .resuming { scene.apply(.resumeMachine(id)) }
-        case .migrating: scene.apply(.migrateMachine(id, MigrationWish()))
+        case .migrating: scene.apply(.migrateMachine(id, MigrationRequest()))
         case .unknown: scene.reach(PoolScene.one, false)
         }
         return (scene, id)
@@ -118,9 +118,9 @@ struct OperationTableTests {
                 let verb = row.status == .error || row.status == .unknown ? "has the status" : "is"
                 let needsNoDomain: [MachineOperation] = [.start, .resize, .changeDevices, .rename, .delete, .resetStatus]
                 let isBlockedByDomain = row.status == .error && needsNoDomain.contains(operation)
-                let obstacle = isBlockedByDomain ? "its domain still exists" : "it \(verb) \(row.status.rawValue)"
+                let blockedReason = isBlockedByDomain ? "its domain still exists" : "it \(verb) \(row.status.rawValue)"
                 let isReached = [.pause: .paused, .suspend: .suspended, .stop: .poweredOff][operation] == row.status
-                let expected = isReached ? " is already " : "cannot be \(words), because \(obstacle)"
+                let expected = isReached ? " is already " : "cannot be \(words), because \(blockedReason)"
                 #expect(refusal.message.contains(expected), "\(refusal.message)")
                 #expect(attempt.state.machines[id] == scene.state.machines[id])
             }

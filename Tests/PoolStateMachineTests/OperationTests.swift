@@ -234,7 +234,7 @@ struct OperationTests {
         guard case .refused(let reboot) = pool.scene.apply(.rebootMachine(pool.id, force: true)) else { return #expect(Bool(false)) }
         guard case .refused(let start) = pool.scene.apply(.startMachine(pool.id)) else { return #expect(Bool(false)) }
         expectRefused(pool.scene.apply(.deleteMachine(pool.id)), .machineStateForbids)
-        expectRefused(pool.scene.apply(.stopMachine(pool.id, force: false, patience: .zero)), .invalidValue)
+        expectRefused(pool.scene.apply(.stopMachine(pool.id, force: false, timeout: .zero)), .invalidValue)
 
         #expect(unpause.message.contains("cannot be unpaused, because it is Running on server"))
         #expect(reboot.message.contains("cannot be rebooted, because it is Paused"))

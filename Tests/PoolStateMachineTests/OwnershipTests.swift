@@ -50,7 +50,7 @@ struct OwnershipTests {
         let probe = try #require(VirtualMachineName("probe"))
         let absent = try #require(VirtualMachineName("absent"))
         let requests: [MachineRequest] = [
-            .start, .stop(EndManner(force: true, patience: nil)), .pause, .suspend, .resume, .migrate(MigrationWish()),
+            .start, .stop(ShutdownMode(force: true, timeout: nil)), .pause, .suspend, .resume, .migrate(MigrationRequest()),
             .change(MachineChange(memory: Mebibytes(5))), .putTag(try PoolScene.tag("a"), "b"), .deleteTag(try PoolScene.tag("a")),
             .openConsole(PlacementEpoch(1), .text), .resetStatus, .lock(isOn: true),
             .delete(withDisks: false), .assign(owner: nil, group: .numbered(pool.shop)),

@@ -54,14 +54,15 @@ struct PoolScene {
     @discardableResult
     mutating func open(
         _ server: ServerID, boot: UInt64 = 1, run: UInt64? = nil, facts: ServerFacts = PoolScene.facts(), session: SessionNumber? = nil,
-        storage: UInt64? = nil, hardware: UInt64? = nil, format: Int = 1, strays: [StrayDomain] = []
+        storage: UInt64? = nil, hardware: UInt64? = nil, format: Int = 1, unmanagedDomains: [UnmanagedDomain] = []
     ) -> CommandOutcome {
         let next = session ?? (state.servers[server]?.session ?? .none).next
         let hello = ServerHello(
             server: server, session: next, boot: UniqueIdentifier(high: server.number, low: boot),
             run: UniqueIdentifier(high: server.number, low: run ?? next.number),
             storage: UniqueIdentifier(high: 100, low: storage ?? server.number),
-            hardware: hardware.map(Self.hardware), formatVersion: format, agentVersion: "1.0", facts: facts, strays: strays)
+            hardware: hardware.map(Self.hardware), formatVersion: format, agentVersion: "1.0", facts: facts,
+            unmanagedDomains: unmanagedDomains)
         return apply(.hello(hello), by: .server(server))
     }
 
@@ -124,9 +125,10 @@ struct PoolScene {
 
     /// A server's report of its unmanaged domains. The default is the current session.
     @discardableResult
-    mutating func see(_ strays: [StrayDomain], by server: ServerID, session: SessionNumber? = nil) -> CommandOutcome {
+    mutating func see(_ unmanagedDomains: [UnmanagedDomain], by server: ServerID, session: SessionNumber? = nil) -> CommandOutcome {
         apply(
-            .strays(server: server, session: session ?? state.servers[server]?.session ?? .none, strays), by: .server(server))
+            .unmanagedDomains(server: server, session: session ?? state.servers[server]?.session ?? .none, unmanagedDomains),
+            by: .server(server))
     }
 
     @discardableResult
@@ -163,7 +165,7 @@ struct PoolScene {
         let text = name ?? (number <= UInt64(names.count) ? names[Int(number) - 1] : "server\(number)")
         return NewServer(
             name: try #require(ServerName(text)), peerAddress: "\(address ?? "10.0.0.\(number)"):8899",
-            queryAddress: "\(address ?? "10.0.0.\(number)"):4443", roles: .all, key: digest(key ?? 1_000 + number),
+            apiAddress: "\(address ?? "10.0.0.\(number)"):4443", roles: .all, key: digest(key ?? 1_000 + number),
             storage: UniqueIdentifier(high: 100, low: number), hardware: hardware.map(Self.hardware))
     }
 
@@ -190,7 +192,7 @@ struct SceneError: Error {
     let outcome: CommandOutcome
 }
 
-/// Expects a refusal of this type. Its message must have a cause and a cure.
+/// Expects a refusal of this type. Its message must have a cause and a remedy.
 func expectRefused(
     _ outcome: CommandOutcome, _ type: PoolRefusalType, sourceLocation: SourceLocation = #_sourceLocation
 ) {
@@ -200,19 +202,19 @@ func expectRefused(
     }
     #expect(refusal.type == type, "\(refusal.message)", sourceLocation: sourceLocation)
     #expect(
-        refusal.message.hasSuffix(".") && refusal.message.contains(". "), "no cause and cure: \(refusal.message)",
+        refusal.message.hasSuffix(".") && refusal.message.contains(". "), "no cause and remedy: \(refusal.message)",
         sourceLocation: sourceLocation)
 }
 
-/// The progress of the image of a machine's memory.
-enum ImagePhase { case writing, whole, discarded }
+/// The progress of the saved state of a machine's memory.
+enum SavedStatePhase { case writing, whole, discarded }
 
 extension VirtualMachine {
-    var imagePhase: ImagePhase? {
+    var savedStatePhase: SavedStatePhase? {
         switch phase {
         case .off: return nil
         case .suspended: return .whole
-        case .deletingImage: return .discarded
+        case .deletingSavedState: return .discarded
         case .placed(let placement):
             switch placement.order?.action {
             case .suspend(_, let isWhole): return isWhole ? .whole : .writing

@@ -6,7 +6,7 @@ import Testing
 @Suite("The view of a reader")
 struct PoolViewTests {
     private func view(_ pool: TwoGroups, of principal: Principal) -> PoolView {
-        PoolView(pool.scene.state, seenBy: pool.scene.state.sight(of: principal))
+        PoolView(pool.scene.state, seenBy: pool.scene.state.visibility(of: principal))
     }
 
     @Test("keeps its machines when the state changes, and shares the unchanged ones with it")
@@ -74,18 +74,18 @@ struct PoolViewTests {
     @Test("a server does not show the unmanaged domains of others, and its obstacle names none of them")
     func hidesDomains() throws {
         var pool = try TwoGroups()
-        let strays = [pool.till, pool.probe].map { StrayDomain(machine: $0, domain: 7) }
-        pool.scene.apply(.strays(server: PoolScene.one, session: SessionNumber(1), strays), by: .server(PoolScene.one))
+        let unmanagedDomains = [pool.till, pool.probe].map { UnmanagedDomain(machine: $0, domain: 7) }
+        pool.scene.apply(.unmanagedDomains(server: PoolScene.one, session: SessionNumber(1), unmanagedDomains), by: .server(PoolScene.one))
         pool.scene.apply(
-            .sessionBlocked(server: PoolScene.one, session: SessionNumber(1), obstacle: "Domain 7 (probe) runs here."),
+            .sessionBlocked(server: PoolScene.one, session: SessionNumber(1), blockedReason: "Domain 7 (probe) runs here."),
             by: .server(PoolScene.one))
 
         let sara = try #require(view(pool, of: pool.sara).server(PoolScene.one))
         let root = try #require(view(pool, of: PoolScene.root).server(PoolScene.one))
 
-        #expect(sara.strays.map(\.machine) == [pool.till] && root.strays.count == 2)
-        #expect(sara.obstacle == "Server alpha cannot connect to the pool. The reason is shown only to administrators.")
-        #expect(root.obstacle?.contains("probe") == true)
+        #expect(sara.unmanagedDomains.map(\.machine) == [pool.till] && root.unmanagedDomains.count == 2)
+        #expect(sara.blockedReason == "Server alpha cannot connect to the pool. The reason is shown only to administrators.")
+        #expect(root.blockedReason?.contains("probe") == true)
     }
 
     @Test("an event belongs to the readers that the machine had then")

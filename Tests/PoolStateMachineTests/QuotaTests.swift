@@ -31,7 +31,7 @@ struct QuotaTests {
         pool.scene.observe(pool.till, .running)
         pool.scene.apply(.suspendMachine(pool.till))
         pool.scene.observe(pool.till, .suspended)
-        pool.scene.observe(pool.till, .stopped(.requested, cause: "Its memory is in its image."))
+        pool.scene.observe(pool.till, .stopped(.requested, cause: "Its memory is in its saved state."))
         try pool.scene.start(second)
 
         expectRefused(pool.scene.apply(.resumeMachine(pool.till)), .quotaExceeded)

@@ -7,13 +7,13 @@ struct RandomCommands {
     private var boots: [ServerID: UInt64] = [:]
 
     /// Whether every second command suspends or resumes a machine.
-    private let isAboutImages: Bool
+    private let isAboutSavedStates: Bool
     /// Whether two of three commands are about storage.
     private let isAboutStorage: Bool
 
-    init(seed: UInt64, isAboutImages: Bool = false, isAboutStorage: Bool = false) {
+    init(seed: UInt64, isAboutSavedStates: Bool = false, isAboutStorage: Bool = false) {
         random = SplitMix64(seed: seed)
-        self.isAboutImages = isAboutImages
+        self.isAboutSavedStates = isAboutSavedStates
         self.isAboutStorage = isAboutStorage
     }
 
@@ -30,7 +30,7 @@ struct RandomCommands {
     }
 
     private mutating func nextCommand(in state: PoolState) throws -> (PoolCommand, Principal) {
-        if isAboutImages, chance(2) { return imageCommand(in: state) }
+        if isAboutSavedStates, chance(2) { return savedStateCommand(in: state) }
         if isAboutStorage, !chance(3) { return try storageCommand(in: state) }
         return try command(in: state)
     }
@@ -76,7 +76,7 @@ struct RandomCommands {
             let isBlocked = chance(3)
             return (
                 isBlocked
-                    ? .sessionBlocked(server: server, session: session, obstacle: "A service is on.")
+                    ? .sessionBlocked(server: server, session: session, blockedReason: "A service is on.")
                     : .released(server: server, session: session), .server(server)
             )
         case 69..<78:
@@ -110,12 +110,14 @@ struct RandomCommands {
         case 19, 20, 24, 25, 26:
             let suspended = state.machines.values.filter { $0.status == .suspended }.map(\.id).sorted()
             return (.resumeMachine(suspended.randomElement(using: &random) ?? machine), PoolScene.root)
-        case 21: return imageRemoved(in: state)
+        case 21: return savedStateRemoved(in: state)
         case 27, 28, 29: return (.changeDevice(machine, deviceChange(of: state.machines[machine])), PoolScene.root)
         case 15, 16: return (try ruleChange(in: state), PoolScene.root)
         case 13, 14:
             let server = server(in: state)
-            return (.strays(server: server, session: session(of: server, in: state), strays(in: state)), .server(server))
+            return (
+                .unmanagedDomains(server: server, session: session(of: server, in: state), unmanagedDomains(in: state)), .server(server)
+            )
         case 10: return (.createRule(try rule(in: state)), PoolScene.root)
         case 11:
             let rules = state.rulesInOrder.map(\.id)
@@ -145,7 +147,7 @@ struct RandomCommands {
             let change = PoolSettingsChange(
                 overcommitRatio: Int.random(in: 0...8, using: &random), voterLimit: chance(2) ? Int.random(in: 0...8, using: &random) : nil,
                 voterReplacement: chance(2) ? .seconds(Int.random(in: 5...20, using: &random)) : nil,
-                sharedPaths: chance(2) ? ["/dev//san"] : [], unsharedPaths: chance(3) ? ["/dev/san"] : [], releasedPaths: ["/OVS/users"])
+                sharedPaths: chance(2) ? ["/dev//san"] : [], unsharedPaths: chance(3) ? ["/dev/san"] : [], allowedDiskPaths: ["/OVS/users"])
             return (.changeSettings(change), PoolScene.root)
         case 9:
             let server = server(in: state)
@@ -156,7 +158,7 @@ struct RandomCommands {
     }
 
     /// The command or report that is most likely next for one of a few machines.
-    private mutating func imageCommand(in state: PoolState) -> (PoolCommand, Principal) {
+    private mutating func savedStateCommand(in state: PoolState) -> (PoolCommand, Principal) {
         if chance(8), let gone = leftoverGone(in: state) { return gone }
         let machines = state.machines.keys.sorted().prefix(3)
         guard let machine = machines.randomElement(using: &random).flatMap({ state.machines[$0] }) else {
@@ -170,10 +172,10 @@ struct RandomCommands {
         case .running where chance(2): return (.suspendMachine(machine.id), PoolScene.root)
         case .running where chance(2):
             let target = chance(2) ? server(in: state) : nil
-            return (.migrateMachine(machine.id, MigrationWish(target: target)), PoolScene.root)
+            return (.migrateMachine(machine.id, MigrationRequest(target: target)), PoolScene.root)
         case .migrating where machine.migration != nil && !chance(4): return migrationReported(of: machine, in: state)
-        case .shuttingDown where machine.placement == nil: return imageRemoved(in: state)
-        case .suspending: words = machine.imagePhase == .writing ? [.suspended] : [.stopped(.requested, cause: "It is suspended.")]
+        case .shuttingDown where machine.placement == nil: return savedStateRemoved(in: state)
+        case .suspending: words = machine.savedStatePhase == .writing ? [.suspended] : [.stopped(.requested, cause: "It is suspended.")]
         case .shuttingDown, .unknown: words = [.stopped(.requested, cause: "It was stopped.")]
         case .resuming:
             words = [.running, .running, .stopped(.startFailed, cause: "It failed."), .stopped(.startInterrupted, cause: "It ended.")]
@@ -216,15 +218,15 @@ struct RandomCommands {
         )
     }
 
-    /// A report about a discarded image, if there is one. Sometimes it is about another image.
-    private mutating func imageRemoved(in state: PoolState) -> (PoolCommand, Principal) {
-        let discarded = state.machines.values.filter { $0.imagePhase == .discarded && !chance(6) }.sorted { $0.id < $1.id }
+    /// A report about a discarded saved state, if there is one. Sometimes it is about another saved state.
+    private mutating func savedStateRemoved(in state: PoolState) -> (PoolCommand, Principal) {
+        let discarded = state.machines.values.filter { $0.savedStatePhase == .discarded && !chance(6) }.sorted { $0.id < $1.id }
         let machine = discarded.randomElement(using: &random)
-        let server = machine?.image?.server ?? server(in: state)
+        let server = machine?.savedState?.server ?? server(in: state)
         return (
-            .imageRemoved(
+            .savedStateRemoved(
                 machine?.id ?? VirtualMachineID(1), server: server, session: session(of: server, in: state),
-                epoch: machine?.image?.epoch ?? PlacementEpoch(random.next() % 4), failure: chance(3) ? "It failed." : nil),
+                epoch: machine?.savedState?.epoch ?? PlacementEpoch(random.next() % 4), failure: chance(3) ? "It failed." : nil),
             .server(server)
         )
     }
@@ -281,7 +283,7 @@ struct RandomCommands {
         ]
         var observation = observations[Int.random(in: 0..<observations.count, using: &random)]
         // A server that suspends a guest usually succeeds.
-        if let phase = state.machines[machine]?.imagePhase, !chance(4) {
+        if let phase = state.machines[machine]?.savedStatePhase, !chance(4) {
             observation = phase == .writing ? .suspended : .stopped(.requested, cause: "It is suspended.")
         }
         if let task = state.machines[machine]?.task, state.machines[machine]?.deviceChange != nil, !chance(4) {
@@ -293,10 +295,10 @@ struct RandomCommands {
     }
 
     /// Random unmanaged domains. Sometimes one has the epoch of a placement.
-    private mutating func strays(in state: PoolState) -> [StrayDomain] {
+    private mutating func unmanagedDomains(in state: PoolState) -> [UnmanagedDomain] {
         state.machines.keys.sorted().filter { _ in chance(8) }.map { machine in
             let epoch = chance(2) ? state.machines[machine]?.epoch : nil
-            return StrayDomain(machine: machine, domain: UInt32(random.next() % 9), epoch: epoch)
+            return UnmanagedDomain(machine: machine, domain: UInt32(random.next() % 9), epoch: epoch)
         }
     }
 
@@ -307,7 +309,7 @@ struct RandomCommands {
             server: server, session: chance(6) ? session(of: server, in: state) : (state.servers[server]?.session ?? .none).next,
             boot: UniqueIdentifier(high: server.number, low: boots[server] ?? 1), run: UniqueIdentifier(high: 5, low: random.next()),
             storage: UniqueIdentifier(high: 100, low: chance(10) ? 0 : server.number), formatVersion: 1, agentVersion: "1.0",
-            facts: PoolScene.facts(), strays: chance(3) ? strays(in: state) : [])
+            facts: PoolScene.facts(), unmanagedDomains: chance(3) ? unmanagedDomains(in: state) : [])
         return (.hello(hello), .server(server))
     }
 }

@@ -17,10 +17,10 @@ struct RandomTests {
     }
 
     @Test("random commands with many suspends and resumes never break an invariant")
-    func holdsInvariantsOfImages() throws {
+    func holdsInvariantsOfSavedStates() throws {
         var resumed = 0
         for seed in Self.seeds {
-            let (state, _) = try walk(RandomCommands(seed: seed, isAboutImages: true), steps: 200, "about images, seed \(seed)")
+            let (state, _) = try walk(RandomCommands(seed: seed, isAboutSavedStates: true), steps: 200, "about saved states, seed \(seed)")
             resumed += state.tasks.values.count { $0.kind == .resume }
         }
 
@@ -129,9 +129,11 @@ struct RandomTests {
             }
             // Each attempt to migrate the machine has its own epoch, whatever its result.
             #expect(placement.epoch <= machine.epoch && placement.epoch != machine.migration?.epoch, comment)
-            #expect(placement.image == nil || !placement.isStarted && machine.image == nil, comment)
-            if let image = machine.image { #expect(image.epoch == placement.epoch && image.server == placement.server, comment) }
-            expectImageTaken(before.machines[id], machine, comment)
+            #expect(placement.savedState == nil || !placement.isStarted && machine.savedState == nil, comment)
+            if let savedState = machine.savedState {
+                #expect(savedState.epoch == placement.epoch && savedState.server == placement.server, comment)
+            }
+            expectSavedStateTaken(before.machines[id], machine, comment)
             if after.servers[placement.server]?.isReachable == false { #expect(machine.status == .unknown, comment) }
             if let task = machine.task { #expect(after.tasks[task]?.state.hasEnded == false, comment) }
             guard before.machines[id]?.placement == nil else { continue }
@@ -140,21 +142,22 @@ struct RandomTests {
         }
     }
 
-    /// A machine without a placement has no task, except for the deletion of an image.
+    /// A machine without a placement has no task, except for the deletion of a saved state.
     private func expectAtRest(_ machine: VirtualMachine, _ comment: Comment) {
-        switch (machine.status, machine.imagePhase) {
+        switch (machine.status, machine.savedStatePhase) {
         case (.poweredOff, nil), (.error, nil):
             #expect(machine.intent == (machine.awaitedStart == nil ? .stopped : .running) && machine.task == nil, comment)
         case (.suspended, .whole): #expect(machine.intent == .suspended && machine.task == nil, comment)
         case (.shuttingDown, .discarded): #expect(machine.intent == .stopped, comment)
-        default: Issue.record("\(machine.status), \(String(describing: machine.imagePhase)): \(comment.rawValue)")
+        default: Issue.record("\(machine.status), \(String(describing: machine.savedStatePhase)): \(comment.rawValue)")
         }
     }
 
-    /// An image has one owner: a placement that has one took it from its machine.
-    private func expectImageTaken(_ before: VirtualMachine?, _ machine: VirtualMachine, _ comment: Comment) {
-        guard let image = machine.placement?.image, before?.placement?.image == nil else { return }
-        #expect(before?.imagePhase == .whole && before?.image?.epoch == image.epoch && machine.epoch > image.epoch, comment)
+    /// A saved state has one owner: a placement that has one took it from its machine.
+    private func expectSavedStateTaken(_ before: VirtualMachine?, _ machine: VirtualMachine, _ comment: Comment) {
+        guard let savedState = machine.placement?.savedState, before?.placement?.savedState == nil else { return }
+        #expect(
+            before?.savedStatePhase == .whole && before?.savedState?.epoch == savedState.epoch && machine.epoch > savedState.epoch, comment)
     }
 
     /// A new placement is on an active, allowed server that has enough resources for all its machines.

@@ -189,7 +189,7 @@ struct RuleTests {
     }
 
     @Test("rules are part of snapshots and of the digest")
-    func survivesSnapshot() throws {
+    func survivesStateSnapshot() throws {
         var scene = try PoolScene(servers: 2)
         let machines = try scene.createMachines("a", "b")
         try scene.tag(machines[0], "role", "web")

@@ -104,13 +104,13 @@ struct SessionTests {
         var scene = try PoolScene()
         let machine = try scene.runMachine(on: PoolScene.one)
         let other = try scene.createMachine("db")
-        let command = PoolCommand.sessionBlocked(server: PoolScene.one, session: SessionNumber(1), obstacle: "A service is on.")
+        let command = PoolCommand.sessionBlocked(server: PoolScene.one, session: SessionNumber(1), blockedReason: "A service is on.")
 
         let first = scene.apply(command, by: .server(PoolScene.one))
         let changedAt = scene.state.servers[PoolScene.one]?.changedAt
         let second = scene.apply(command, by: .server(PoolScene.one))
         let start = scene.apply(.startMachine(other))
-        let shown = scene.state.servers[PoolScene.one]?.obstacle
+        let shown = scene.state.servers[PoolScene.one]?.blockedReason
         let placement = scene.state.machines[machine]?.placement
         scene.open(PoolScene.one)
 
@@ -119,7 +119,7 @@ struct SessionTests {
         #expect(placement?.server == PoolScene.one)
         expectRefused(start, .noServerFits)
         #expect(changedAt != scene.state.servers[PoolScene.one]?.changedAt)
-        #expect(scene.state.servers[PoolScene.one]?.obstacle == nil)
+        #expect(scene.state.servers[PoolScene.one]?.blockedReason == nil)
         #expect(scene.state.servers[PoolScene.one]?.isSessionOpen == true)
         expectRefused(scene.apply(command, by: .server(PoolScene.one)), .staleSession)
     }

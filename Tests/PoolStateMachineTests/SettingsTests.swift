@@ -111,7 +111,7 @@ struct SettingsTests {
     }
 
     @Test("changed settings are part of snapshots and of the digest")
-    func survivesSnapshot() throws {
+    func survivesStateSnapshot() throws {
         var scene = try PoolScene()
         let before = scene.state
         scene.apply(.changeSettings(PoolSettingsChange(voterReplacement: .seconds(60))))

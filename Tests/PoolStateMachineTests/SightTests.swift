@@ -14,14 +14,14 @@ struct SightTests {
         let state = pool.scene.state
         let till = try #require(state.machines[pool.till])
         let probe = try #require(state.machines[pool.probe])
-        func seen(_ principal: Principal) -> [Bool] { [till, probe].map(state.sight(of: principal).sees) }
+        func seen(_ principal: Principal) -> [Bool] { [till, probe].map(state.visibility(of: principal).sees) }
 
         #expect(seen(pool.sara) == [true, false])
         #expect(seen(seesGroup) == [false, true])
-        #expect(state.sight(of: seesGroup) == .some(account: vera, groups: [pool.lab]))
-        for all in [seesAll, manager, PoolScene.root, .root(PoolScene.one)] { #expect(state.sight(of: all) == .everything) }
+        #expect(state.visibility(of: seesGroup) == .some(account: vera, groups: [pool.lab]))
+        for all in [seesAll, manager, PoolScene.root, .root(PoolScene.one)] { #expect(state.visibility(of: all) == .everything) }
         for none in [monitor, .joiner(TokenID(1)), .operator(name: "x", account: AccountID(999), token: nil)] {
-            #expect(state.sight(of: none) == .nothing)
+            #expect(state.visibility(of: none) == .nothing)
         }
     }
 
@@ -30,23 +30,23 @@ struct SightTests {
         var pool = try TwoGroups()
         let till = try #require(pool.scene.state.machines[pool.till])
         let (_, vera) = try pool.scene.createAccount("vera", .viewer, groups: [pool.shop])
-        #expect(pool.scene.state.sight(of: vera).sees(till))
+        #expect(pool.scene.state.visibility(of: vera).sees(till))
 
         pool.scene.apply(.account(.named("vera"), .setGroups(add: [], remove: [.numbered(pool.shop)])))
         pool.scene.apply(.account(.named("sara"), .setLocked(true)))
 
-        #expect(!pool.scene.state.sight(of: vera).sees(till))
-        #expect(pool.scene.state.sight(of: pool.sara) == .nothing)
+        #expect(!pool.scene.state.visibility(of: vera).sees(till))
+        #expect(pool.scene.state.visibility(of: pool.sara) == .nothing)
     }
 
     @Test("events and tasks follow their machine, and events outlive it for its last owner and group")
     func seesEvents() throws {
         var pool = try TwoGroups()
         let task = try pool.scene.start(pool.till)
-        let sara = pool.scene.state.sight(of: pool.sara)
-        let leo = pool.scene.state.sight(of: pool.leo)
-        func visible(_ sight: Sight) -> [String] {
-            (pool.scene.state.events.since(.zero, most: 1_000) ?? []).filter { pool.scene.state.sees($0, sight) }.map(\.object)
+        let sara = pool.scene.state.visibility(of: pool.sara)
+        let leo = pool.scene.state.visibility(of: pool.leo)
+        func visible(_ visibility: Visibility) -> [String] {
+            (pool.scene.state.events.since(.zero, most: 1_000) ?? []).filter { pool.scene.state.sees($0, visibility) }.map(\.object)
         }
         let started = try #require(pool.scene.state.tasks[task])
 

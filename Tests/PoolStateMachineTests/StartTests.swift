@@ -15,7 +15,7 @@ struct StartTests {
         let machine = try #require(scene.state.machines[id])
         let placement = try #require(machine.placement)
         #expect(placement.server == PoolScene.one && placement.session == SessionNumber(1) && placement.epoch == PlacementEpoch(1))
-        #expect(placement.domain == .notStarted(.boot) && placement.order == MachineOrder(.start, task: task))
+        #expect(placement.domain == .notStarted(.boot) && placement.order == PendingOperation(.start, task: task))
         #expect(machine.status == .initializing)
         #expect(machine.intent == .running)
         #expect(machine.task == task)

@@ -12,7 +12,7 @@ struct StopTests {
         let task = try scene.stop(id)
         #expect(scene.state.machines[id]?.status == .shuttingDown)
         #expect(scene.state.machines[id]?.intent == .stopped)
-        #expect(scene.state.machines[id]?.endManner == .ask)
+        #expect(scene.state.machines[id]?.shutdownMode == .ask)
         #expect(scene.state.machines[id]?.placement != nil)
         #expect(scene.state.tasks[task]?.state == .running)
         scene.observe(id, .stopped(.requested, cause: "The virtual machine was stopped as requested."))
@@ -48,7 +48,7 @@ struct StopTests {
         #expect(same == gentle)
         #expect(forced != gentle)
         #expect(after == forced)
-        #expect(scene.state.machines[id]?.endManner == .destroy)
+        #expect(scene.state.machines[id]?.shutdownMode == .destroy)
         #expect(scene.state.tasks[gentle]?.state == .cancelled)
         #expect(scene.state.tasks[forced]?.state == .running)
     }
@@ -58,16 +58,16 @@ struct StopTests {
         var scene = try PoolScene()
         let id = try scene.runMachine(on: PoolScene.one)
 
-        let outcome = scene.apply(.stopMachine(id, force: true, patience: .seconds(60)))
+        let outcome = scene.apply(.stopMachine(id, force: true, timeout: .seconds(60)))
         let asked = scene.state.machines[id]
-        let again = scene.apply(.stopMachine(id, force: true, patience: .seconds(60)))
+        let again = scene.apply(.stopMachine(id, force: true, timeout: .seconds(60)))
         let forced = scene.apply(.stopMachine(id, force: true))
 
-        #expect(asked?.endManner == .askThenDestroy(after: .seconds(60)))
+        #expect(asked?.shutdownMode == .askThenDestroy(after: .seconds(60)))
         #expect(scene.state.events.events.contains { $0.text.contains("If the guest has not shut down after 60 s, it will be") })
         #expect(again == outcome)
         #expect(forced != outcome)
-        #expect(scene.state.machines[id]?.endManner == .destroy)
+        #expect(scene.state.machines[id]?.shutdownMode == .destroy)
     }
 
     @Test("a machine without a server has nothing to stop")
@@ -139,7 +139,7 @@ struct StopTests {
         #expect(scene.apply(.cancelTask(task)) == .done(.none))
         #expect(scene.state.tasks[task]?.state == .cancelled)
         #expect(scene.state.machines[id]?.intent == .stopped)
-        #expect(scene.state.machines[id]?.endManner == .destroy)
+        #expect(scene.state.machines[id]?.shutdownMode == .destroy)
         expectRefused(scene.apply(.startMachine(id)), .machineStateForbids)
         scene.observe(id, .stopped(.requested, cause: "The virtual machine was stopped as requested."))
 
@@ -171,7 +171,7 @@ struct StopTests {
         #expect(scene.apply(.cancelTask(task)) == .done(.none))
 
         #expect(scene.state.machines[id]?.intent == .running)
-        #expect(scene.state.machines[id]?.endManner == nil)
+        #expect(scene.state.machines[id]?.shutdownMode == nil)
         #expect(scene.state.tasks[task]?.state == .cancelled)
         #expect(scene.state.machines[id]?.status == .unknown)
     }

@@ -18,7 +18,7 @@ struct StorageSightTests {
             try pool.makeVolume("cd", .upload(bytes: 9, nil), kind: .iso, size: 1, by: sara)
         }
 
-        func view(_ principal: Principal) -> PoolView { PoolView(pool.scene.state, seenBy: pool.scene.state.sight(of: principal)) }
+        func view(_ principal: Principal) -> PoolView { PoolView(pool.scene.state, seenBy: pool.scene.state.visibility(of: principal)) }
 
         mutating func attach(_ disk: MachineDisk, _ name: String, by principal: Principal) throws -> CommandOutcome {
             pool.scene.apply(.createMachine(try StorageScene.machine(name, disks: [disk])), by: principal)
@@ -59,7 +59,7 @@ struct StorageSightTests {
     @Test("a released folder does not release the volumes in it, nor drafts and deleted volumes")
     func protectsReleasedRepositories() throws {
         var scene = try Scene()
-        scene.pool.scene.apply(.changeSettings(PoolSettingsChange(releasedPaths: ["/repo"])))
+        scene.pool.scene.apply(.changeSettings(PoolSettingsChange(allowedDiskPaths: ["/repo"])))
 
         for path in ["/repo/disks/data.img", "/repo/.bin/data.img", "/repo/disks/.data-7-1.draft"] {
             let outcome = try scene.attach(MachineDisk(path), "foreign", by: scene.leo)

@@ -3,7 +3,7 @@ import PoolModel
 import PoolStateMachine
 import Testing
 
-@Suite("Suspend to an image, and resume from it")
+@Suite("Suspend to a saved state, and resume from it")
 struct SuspendTests {
     private struct Suspended {
         var scene: PoolScene
@@ -22,7 +22,7 @@ struct SuspendTests {
             guard isDone else { return }
             scene.apply(.suspendMachine(id))
             scene.observe(id, .suspended)
-            scene.observe(id, .stopped(.requested, cause: "Its memory is in its image."))
+            scene.observe(id, .stopped(.requested, cause: "Its memory is in its saved state."))
         }
 
         var machine: VirtualMachine { get throws { try #require(scene.state.machines[id]) } }
@@ -36,7 +36,7 @@ struct SuspendTests {
         mutating func removed(_ failure: String? = nil, epoch: UInt64 = 1) -> CommandOutcome {
             let session = scene.state.servers[PoolScene.two]?.session ?? .none
             return scene.apply(
-                .imageRemoved(id, server: PoolScene.two, session: session, epoch: PlacementEpoch(epoch), failure: failure),
+                .savedStateRemoved(id, server: PoolScene.two, session: session, epoch: PlacementEpoch(epoch), failure: failure),
                 by: .server(PoolScene.two))
         }
     }
@@ -49,27 +49,27 @@ struct SuspendTests {
         let asked = try pool.machine
         pool.scene.observe(pool.id, .suspended)
         let written = try pool.machine
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "Its memory is in its image."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: "Its memory is in its saved state."))
         let suspended = try pool.machine
         let free = pool.scene.state.reservations(on: PoolScene.two).memory
         let resume = try pool.task(.resumeMachine(pool.id))
         let resuming = try pool.machine
         pool.scene.observe(pool.id, .running)
 
-        #expect(asked.status == .suspending && asked.imagePhase == .writing && asked.image?.root == "/OVS")
-        #expect(written.status == .suspending && written.imagePhase == .whole && written.placement != nil)
+        #expect(asked.status == .suspending && asked.savedStatePhase == .writing && asked.savedState?.root == "/OVS")
+        #expect(written.status == .suspending && written.savedStatePhase == .whole && written.placement != nil)
         #expect(suspended.status == .suspended && suspended.placement == nil && free == .zero && pool.state(of: suspend) == .done)
-        #expect(resuming.status == .resuming && resuming.image == nil && resuming.placement?.image == suspended.image)
+        #expect(resuming.status == .resuming && resuming.savedState == nil && resuming.placement?.savedState == suspended.savedState)
         #expect(resuming.epoch == suspended.epoch.next)
         let running = try pool.machine
-        #expect(running.status == .running && running.placement?.image == nil && pool.state(of: resume) == .done)
+        #expect(running.status == .running && running.placement?.savedState == nil && pool.state(of: resume) == .done)
         #expect(pool.scene.state.inconsistency == nil)
     }
 
-    @Test("an image on a server's own disk can be resumed only there, and every other server gives the reason")
+    @Test("a saved state on a server's own disk can be resumed only there, and every other server gives the reason")
     func staysOnItsServer() throws {
         var pool = try Suspended(isShared: false)
-        #expect(try pool.machine.image?.root == nil)
+        #expect(try pool.machine.savedState?.root == nil)
         let decision = pool.scene.state.decidePlacement(for: try pool.machine)
 
         pool.scene.apply(.maintenance(server: PoolScene.two, isOn: true))
@@ -105,7 +105,7 @@ struct SuspendTests {
 
         let start = pool.scene.apply(.startMachine(pool.id))
         let stop = pool.scene.apply(.stopMachine(pool.id, force: false))
-        let patient = pool.scene.apply(.stopMachine(pool.id, force: true, patience: .seconds(60)))
+        let patient = pool.scene.apply(.stopMachine(pool.id, force: true, timeout: .seconds(60)))
         let change = pool.scene.apply(.changeMachine(pool.id, MachineChange(memory: Mebibytes(500))))
 
         for outcome in [start, stop, patient] {
@@ -117,7 +117,7 @@ struct SuspendTests {
         #expect(try pool.machine.status == .suspended)
     }
 
-    @Test("a forced stop discards the image: the server that wrote it deletes the file, and reports only for this image")
+    @Test("a forced stop discards the saved state: the server that wrote it deletes the file, and reports only for this image")
     func discards() throws {
         var pool = try Suspended()
 
@@ -127,17 +127,17 @@ struct SuspendTests {
         let other = pool.removed(epoch: 2)
         let removed = pool.removed()
 
-        #expect(asked.status == .shuttingDown && asked.imagePhase == .discarded && again == task)
-        #expect(pool.scene.state.imagesToRemove(by: PoolScene.two).isEmpty)
+        #expect(asked.status == .shuttingDown && asked.savedStatePhase == .discarded && again == task)
+        #expect(pool.scene.state.savedStatesToRemove(by: PoolScene.two).isEmpty)
         expectRefused(other, .staleObservation)
         #expect(removed == .done(.none) && pool.state(of: task) == .done)
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("Its saved memory was deleted"))
+        #expect(machine.status == .poweredOff && machine.savedState == nil && machine.cause.contains("Its saved memory was deleted"))
         expectRefused(pool.removed(), .staleObservation)
         #expect(pool.scene.state.inconsistency == nil)
     }
 
-    @Test("an image on an unreachable server is given up at once, and the status says that the file remains")
+    @Test("a saved state on an unreachable server is given up at once, and the status says that the file remains")
     func discardsUnheard() throws {
         var pool = try Suspended()
         pool.scene.reach(PoolScene.two, false)
@@ -145,7 +145,7 @@ struct SuspendTests {
         let task = try pool.task(.stopMachine(pool.id, force: true))
 
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
+        #expect(machine.status == .poweredOff && machine.savedState == nil && pool.state(of: task) == .done)
         #expect(
             machine.cause.contains("saved memory could not be deleted from the shared storage /OVS, because server beta is unreachable"))
     }
@@ -172,14 +172,14 @@ struct SuspendTests {
 
             let machine = try pool.machine
             #expect(pool.state(of: first) == .cancelled, "\(waiting)")
-            #expect(machine.image == nil && machine.endManner != .destroy, "\(waiting)")
+            #expect(machine.savedState == nil && machine.shutdownMode != .destroy, "\(waiting)")
             let wanted: [Successor: MachineIntent] = [.resize: .running, .pause: .paused, .reboot: .rebooting]
             #expect(machine.intent == wanted[successor], "\(waiting)")
             #expect(pool.scene.state.inconsistency == nil)
         }
     }
 
-    @Test("the pool does not wait for a removed server to delete an image (simulated seed 69 of 7 servers)")
+    @Test("the pool does not wait for a removed server to delete a saved state (simulated seed 69 of 7 servers)")
     func discardsOfRemoved() throws {
         var pool = try Suspended()
         let task = try pool.task(.stopMachine(pool.id, force: true))
@@ -187,7 +187,7 @@ struct SuspendTests {
         #expect(pool.scene.apply(.removeServer(PoolScene.two)) == .done(.none))
 
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && pool.state(of: task) == .done)
+        #expect(machine.status == .poweredOff && machine.savedState == nil && pool.state(of: task) == .done)
         #expect(
             machine.cause.contains(
                 "The file with its saved memory might still be on the shared storage /OVS. "
@@ -195,19 +195,19 @@ struct SuspendTests {
         #expect(pool.scene.state.inconsistency == nil)
     }
 
-    @Test("a failed, interrupted or cancelled resume gives the image back, unless the guest may have run")
+    @Test("a failed, interrupted or cancelled resume gives the saved state back, unless the guest may have run")
     func givesBack() throws {
         let reasons: [(MachineStopReason, MachineStatus)] = [
             (.startFailed, .suspended), (.startInterrupted, .suspended), (.vanished, .error), (.crashed, .error),
         ]
         for (reason, status) in reasons {
             var pool = try Suspended()
-            let image = try pool.machine.image
+            let savedState = try pool.machine.savedState
             let task = try pool.task(.resumeMachine(pool.id))
             pool.scene.observe(pool.id, .stopped(reason, cause: "It ended."))
 
             let machine = try pool.machine
-            #expect(machine.status == status && machine.image == (status == .suspended ? image : nil), "\(reason)")
+            #expect(machine.status == status && machine.savedState == (status == .suspended ? savedState : nil), "\(reason)")
             #expect(machine.placement == nil && pool.state(of: task) == .failed)
             #expect(pool.scene.state.inconsistency == nil)
         }
@@ -215,7 +215,7 @@ struct SuspendTests {
         let task = try pool.task(.resumeMachine(pool.id))
         pool.scene.apply(.cancelTask(task))
         pool.scene.observe(pool.id, .stopped(.requested, cause: "The start was cancelled. The virtual machine is not running."))
-        #expect(try pool.machine.status == .suspended && pool.machine.imagePhase == .whole)
+        #expect(try pool.machine.status == .suspended && pool.machine.savedStatePhase == .whole)
     }
 
     @Test("a machine starts cold if its server died during the resume")
@@ -227,12 +227,12 @@ struct SuspendTests {
         pool.scene.open(server, boot: 9)
 
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.image == nil && machine.cause.contains("the next start will boot the guest"))
+        #expect(machine.status == .poweredOff && machine.savedState == nil && machine.cause.contains("the next start will boot the guest"))
         _ = try pool.scene.start(pool.id)
-        #expect(try pool.machine.placement?.image == nil)
+        #expect(try pool.machine.placement?.savedState == nil)
     }
 
-    @Test("if a server dies before its image is complete, the machine is off; after that it is suspended", arguments: [false, true])
+    @Test("if a server dies before its saved state is complete, the machine is off; after that it is suspended", arguments: [false, true])
     func diesWhileSuspending(isSaid: Bool) throws {
         var pool = try Suspended(isDone: false)
         let task = try pool.task(.suspendMachine(pool.id))
@@ -241,7 +241,7 @@ struct SuspendTests {
         pool.scene.open(PoolScene.two, boot: 9)
 
         let machine = try pool.machine
-        #expect(machine.status == (isSaid ? .suspended : .poweredOff) && (machine.image != nil) == isSaid)
+        #expect(machine.status == (isSaid ? .suspended : .poweredOff) && (machine.savedState != nil) == isSaid)
         #expect(pool.state(of: task) == (isSaid ? .done : .failed))
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -260,10 +260,10 @@ struct SuspendTests {
         _ = try pool.task(.suspendMachine(pool.id))
         pool.scene.observe(pool.id, .ended(.crashed, isTooSoon: false))
 
-        #expect(failed.status == .running && failed.intent == .running && failed.image == nil)
+        #expect(failed.status == .running && failed.intent == .running && failed.savedState == nil)
         #expect(failed.cause == "The suspend failed. The disk is full.")
         #expect(cancelled == .done(.none) && pool.state(of: waiting) == .cancelled)
-        #expect(try pool.machine.image == nil && pool.machine.task == nil)
+        #expect(try pool.machine.savedState == nil && pool.machine.task == nil)
         pool.scene.observe(pool.id, .stopped(.crashed, cause: "The guest crashed."))
         #expect(try pool.machine.status == .error)
         #expect(pool.scene.state.inconsistency == nil)
@@ -281,13 +281,13 @@ struct SuspendTests {
         let removing = try pool.machine
         _ = pool.removed()
 
-        #expect(removing.status == .shuttingDown && removing.placement == nil && removing.imagePhase == .discarded)
-        #expect(try pool.machine.status == .poweredOff && pool.machine.image == nil && pool.state(of: task) == .done)
+        #expect(removing.status == .shuttingDown && removing.placement == nil && removing.savedStatePhase == .discarded)
+        #expect(try pool.machine.status == .poweredOff && pool.machine.savedState == nil && pool.state(of: task) == .done)
         #expect(pool.scene.state.inconsistency == nil)
     }
 
     @Test("a forced stop that is cancelled before its server receives it discards nothing")
-    func sparesImage() throws {
+    func sparesSavedState() throws {
         for isResuming in [false, true] {
             var pool = try Suspended(isDone: isResuming)
             _ = try pool.task(isResuming ? .resumeMachine(pool.id) : .suspendMachine(pool.id))
@@ -300,7 +300,7 @@ struct SuspendTests {
 
             #expect(outcome == .done(.none))
             let machine = try pool.machine
-            #expect(machine.intent == .running && machine.image == nil && (machine.placement?.image != nil) == isResuming)
+            #expect(machine.intent == .running && machine.savedState == nil && (machine.placement?.savedState != nil) == isResuming)
             #expect(pool.scene.state.inconsistency == nil)
         }
     }

@@ -61,7 +61,7 @@ struct TemplateTests {
         let template = try template(in: &pool, by: groups.sara)
         let clone = try StorageScene.volume("clone", .copy(of: try StorageScene.reference("debian-0"), size: nil))
         func seen(_ pool: StorageScene) -> Int {
-            PoolView(pool.scene.state, seenBy: pool.scene.state.sight(of: groups.leo)).templates.count
+            PoolView(pool.scene.state, seenBy: pool.scene.state.visibility(of: groups.leo)).templates.count
         }
 
         let early = pool.scene.apply(.createVolume(clone), by: groups.leo)

@@ -67,8 +67,8 @@ struct ConfigurationTests {
     @Test("no change begins before a commit in the leader's own term, nor during another (hazard B1)")
     func refusesEarlyAndOverlapping() {
         // The present configuration is committed, but no entry of the leader's own term is.
-        let base = RaftSnapshot(index: index(1), term: Term(1), configuration: voters(1, 2, 3), data: [])
-        var leader = node(1, Stored(hardState: RaftHardState(term: Term(1), votedFor: nil), snapshot: base, entries: []))
+        let base = StateSnapshot(index: index(1), term: Term(1), configuration: voters(1, 2, 3), data: [])
+        var leader = node(1, Stored(hardState: RaftHardState(term: Term(1), votedFor: nil), stateSnapshot: base, entries: []))
         _ = leader.lead(with: 2, 3)
         let change = RaftInput.changeConfiguration(voters: [server(1), server(2)], learners: [], token: token(1))
 
@@ -203,8 +203,8 @@ struct ConfigurationTests {
                 Entry(index: index(3), term: Term(2), content: .configuration(voters(1, 2)), size: 0),
             ]
         var pool = Pool(stored: [
-            1: Stored(hardState: old.hardState, snapshot: nil, entries: entries),
-            2: Stored(hardState: old.hardState, snapshot: nil, entries: entries),
+            1: Stored(hardState: old.hardState, stateSnapshot: nil, entries: entries),
+            2: Stored(hardState: old.hardState, stateSnapshot: nil, entries: entries),
         ])
 
         pool.elect(1)
@@ -234,9 +234,9 @@ struct ConfigurationTests {
         let two = old.entries + [Entry(index: index(3), term: Term(2), content: .configuration(joint), size: 0)]
         let three = two + [Entry(index: index(4), term: Term(2), content: .configuration(voters(2, 3)), size: 0)]
         var pool = Pool(stored: [
-            1: Stored(hardState: old.hardState, snapshot: nil, entries: three),
-            2: Stored(hardState: old.hardState, snapshot: nil, entries: two),
-            3: Stored(hardState: old.hardState, snapshot: nil, entries: two),
+            1: Stored(hardState: old.hardState, stateSnapshot: nil, entries: three),
+            2: Stored(hardState: old.hardState, stateSnapshot: nil, entries: two),
+            3: Stored(hardState: old.hardState, stateSnapshot: nil, entries: two),
         ])
 
         pool.elapse(3_000)

@@ -8,7 +8,7 @@ struct Disk {
     /// The entries that a snapshot has replaced, but that must stay readable.
     private var trailing: [Entry] = []
     /// The last entry on the disk. If a snapshot has replaced all entries, it is the index of the snapshot.
-    var lastIndex: LogIndex { stored.entries.last?.index ?? stored.snapshot?.index ?? .zero }
+    var lastIndex: LogIndex { stored.entries.last?.index ?? stored.stateSnapshot?.index ?? .zero }
 
     init(_ stored: Stored) { self.stored = stored }
 
@@ -35,22 +35,23 @@ struct Disk {
     }
 
     func holds(_ index: LogIndex, _ term: Term) -> Bool {
-        if let snapshot = stored.snapshot, snapshot.index >= index { return true }
+        if let stateSnapshot = stored.stateSnapshot, stateSnapshot.index >= index { return true }
         return stored.entries.contains { $0.index == index && $0.term == term }
     }
 
     private mutating func perform(_ write: RaftWrite) {
         var entries = stored.entries
-        if let snapshot = write.snapshot {
-            let last = write.keptAfter ?? snapshot.index
-            trailing = write.snapshotReplacesLog ? [] : (trailing + entries).filter { $0.index > last && $0.index <= snapshot.index }
-            entries = write.snapshotReplacesLog ? [] : entries.filter { $0.index > snapshot.index }
+        if let stateSnapshot = write.stateSnapshot {
+            let last = write.keptAfter ?? stateSnapshot.index
+            trailing =
+                write.stateSnapshotReplacesLog ? [] : (trailing + entries).filter { $0.index > last && $0.index <= stateSnapshot.index }
+            entries = write.stateSnapshotReplacesLog ? [] : entries.filter { $0.index > stateSnapshot.index }
         }
         if let from = write.truncateFrom { entries.removeAll { $0.index >= from } }
         entries += write.entries
         stored = Stored(
-            hardState: write.hardState ?? stored.hardState, snapshot: write.snapshot ?? stored.snapshot, entries: entries)
-        let base = stored.snapshot?.index ?? .zero
+            hardState: write.hardState ?? stored.hardState, stateSnapshot: write.stateSnapshot ?? stored.stateSnapshot, entries: entries)
+        let base = stored.stateSnapshot?.index ?? .zero
         for (offset, entry) in entries.enumerated() {
             precondition(entry.index == base.advanced(by: offset + 1), "the disk's log has a gap at \(entry.index)")
         }

@@ -25,11 +25,11 @@ struct HostileTests {
             for size in [-1, 0, 3, Int.max, Int.min] {
                 for offset in [-1, 0, 1, Int.max] {
                     bodies.append(
-                        .snapshotPart(
+                        .stateSnapshotPart(
                             index: place, term: Term(number), configuration: voters(1, 2), offset: offset, totalSize: size,
                             data: [1, 2, 3]))
                 }
-                bodies.append(.snapshotAnswer(index: place, received: size))
+                bodies.append(.stateSnapshotAnswer(index: place, received: size))
                 bodies.append(
                     .append(
                         previousIndex: index(2), previousTerm: Term(2),
@@ -69,9 +69,9 @@ struct HostileTests {
             Body.heartbeat(commit: index(.max), round: 1),
             .append(previousIndex: index(1), previousTerm: Term(1), entries: [entry(3, term: 2)], commit: .zero),
             .append(previousIndex: index(1), previousTerm: Term(1), entries: [entry(2, term: 9)], commit: .zero),
-            .snapshotPart(index: index(4), term: Term(2), configuration: voters(1), offset: .max, totalSize: 3, data: [1]),
-            .snapshotPart(index: index(4), term: Term(2), configuration: voters(), offset: 0, totalSize: 1, data: [1]),
-            .snapshotPart(index: index(4), term: Term(2), configuration: voters(1), offset: 0, totalSize: .max, data: [1]),
+            .stateSnapshotPart(index: index(4), term: Term(2), configuration: voters(1), offset: .max, totalSize: 3, data: [1]),
+            .stateSnapshotPart(index: index(4), term: Term(2), configuration: voters(), offset: 0, totalSize: 1, data: [1]),
+            .stateSnapshotPart(index: index(4), term: Term(2), configuration: voters(1), offset: 0, totalSize: .max, data: [1]),
         ])
     func namesFaults(body: Body) {
         var follower = node(1)
@@ -111,19 +111,19 @@ struct HostileTests {
     }
 
     @Test("a snapshot that cannot be restored, or is too far ahead, replaces nothing")
-    func keepsStateBeforeBadSnapshot() {
+    func keepsStateBeforeBadStateSnapshot() {
         var follower = Node(
-            id: server(1), settings: RaftSettings(), stored: .founding(voters(1, 2, 3)), seed: 1, now: .zero, checksSnapshots: true)
+            id: server(1), settings: RaftSettings(), stored: .founding(voters(1, 2, 3)), seed: 1, now: .zero, checksStateSnapshots: true)
         func part(_ place: UInt64, _ data: [UInt8]) -> Body {
-            .snapshotPart(index: index(place), term: Term(1), configuration: voters(1, 2), offset: 0, totalSize: 1, data: data[...])
+            .stateSnapshotPart(index: index(place), term: Term(1), configuration: voters(1, 2), offset: 0, totalSize: 1, data: data[...])
         }
 
         let arrived = follower.hear(part(9, [2]), term: 1, from: 2)
-        let damaged = arrived + follower.step(.snapshotChecked(index: index(9), refusal: "It is damaged."), at: .zero)
+        let damaged = arrived + follower.step(.stateSnapshotChecked(index: index(9), refusal: "It is damaged."), at: .zero)
         let far = follower.hear(part(1 << 50, [1]), term: 1, from: 2)
         let lastIndex = follower.lastIndex
         #expect(follower.hear(part(9, [1]), term: 1, from: 2).writes.isEmpty)
-        let good = follower.step(.snapshotChecked(index: index(9), refusal: nil), at: .zero)
+        let good = follower.step(.stateSnapshotChecked(index: index(9), refusal: nil), at: .zero)
 
         #expect(damaged.notices == ["Server 2 sent unusable pool data. It is damaged."])
         #expect(damaged.writes.isEmpty)

@@ -31,7 +31,7 @@ func stored(_ configuration: RaftConfiguration, terms: [UInt64], term: UInt64, v
     let first = Entry(index: index(1), term: Term(1), content: .configuration(configuration), size: 0)
     let others = terms.enumerated().map { entry(UInt64($0.offset) + 2, term: $0.element, "t\($0.element)") }
     return Stored(
-        hardState: RaftHardState(term: Term(term), votedFor: vote.map(ServerID.init)), snapshot: nil, entries: [first] + others)
+        hardState: RaftHardState(term: Term(term), votedFor: vote.map(ServerID.init)), stateSnapshot: nil, entries: [first] + others)
 }
 
 func node(
@@ -54,7 +54,7 @@ extension Node {
         while position < all.count {
             if case .write(let write) = all[position] { all += step(.writeCompleted(sequence: write.sequence), at: now) }
             if case .apply(let entries) = all[position], let last = entries.last { all += step(.applied(last.index), at: now) }
-            if case .restore(let snapshot) = all[position] { all += step(.applied(snapshot.index), at: now) }
+            if case .restore(let stateSnapshot) = all[position] { all += step(.applied(stateSnapshot.index), at: now) }
             position += 1
         }
         return all

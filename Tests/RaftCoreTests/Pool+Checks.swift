@@ -13,16 +13,16 @@ extension Pool {
             case .apply(let entries):
                 for entry in entries { check(entry, appliedBy: server) }
                 if let last = entries.last { step(server, .applied(last.index)) }
-            case .restore(let snapshot):
-                check(snapshot, restoredBy: server)
-                step(server, .applied(snapshot.index))
+            case .restore(let stateSnapshot):
+                check(stateSnapshot, restoredBy: server)
+                step(server, .applied(stateSnapshot.index))
             case .proposalAppended(let token, _, _), .proposalRefused(let token, _):
                 if openProposals.removeValue(forKey: token) == nil { violations.append("proposal \(token) was answered twice") }
             case .readReady(let token, let index): check(token, answeredWith: index)
             case .readRefused(let token, _):
                 if openReads.removeValue(forKey: token) == nil { violations.append("read \(token) was answered twice") }
             case .entriesLost(let index): violations.append("server \(server) has lost entries up to \(index)")
-            case .statusChanged, .configurationChanged, .notice, .peerNotice, .checkSnapshot: break
+            case .statusChanged, .configurationChanged, .notice, .peerNotice, .checkStateSnapshot: break
             }
             answers.append((server, effect))
         }
@@ -51,13 +51,13 @@ extension Pool {
         }
     }
 
-    private mutating func check(_ snapshot: RaftSnapshot, restoredBy server: ServerID) {
-        if snapshot.index > lastCommitted { violations.append("server \(server) restored uncommitted \(snapshot.index)") }
-        if let entry = committed[snapshot.index], entry.term != snapshot.term {
-            violations.append("server \(server) restored term \(snapshot.term) at \(snapshot.index)")
+    private mutating func check(_ stateSnapshot: StateSnapshot, restoredBy server: ServerID) {
+        if stateSnapshot.index > lastCommitted { violations.append("server \(server) restored uncommitted \(stateSnapshot.index)") }
+        if let entry = committed[stateSnapshot.index], entry.term != stateSnapshot.term {
+            violations.append("server \(server) restored term \(stateSnapshot.term) at \(stateSnapshot.index)")
         }
-        if disks[server]?.stored.snapshot != snapshot { violations.append("server \(server) restored what is not on its disk") }
-        if snapshot.data != Self.state(at: snapshot.index, bytes: snapshot.data.count) {
+        if disks[server]?.stored.stateSnapshot != stateSnapshot { violations.append("server \(server) restored what is not on its disk") }
+        if stateSnapshot.data != Self.state(at: stateSnapshot.index, bytes: stateSnapshot.data.count) {
             violations.append("server \(server) restored damaged bytes")
         }
     }

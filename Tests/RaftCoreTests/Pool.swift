@@ -192,7 +192,7 @@ struct Pool {
 
     /// Takes a snapshot of everything that a server has applied.
     mutating func compact(_ number: UInt64, bytes: Int = 64) {
-        guard let node = nodes[server(number)], node.appliedIndex > node.snapshotIndex else { return }
+        guard let node = nodes[server(number)], node.appliedIndex > node.stateSnapshotIndex else { return }
         step(server(number), .compact(index: node.appliedIndex, data: Self.state(at: node.appliedIndex, bytes: bytes)))
     }
 

@@ -43,7 +43,7 @@ struct RandomRun {
         var settings = RaftSettings()
         settings.trailingEntries = 4
         settings.entriesInMemory = 2
-        settings.snapshotPartBytes = 16
+        settings.stateSnapshotPartBytes = 16
         settings.messageEntries = 4
         settings.inflightMessages = 3
         pool = Pool(voters(1, 2, 3), extra: [4, 5], settings: settings, seed: seed)

@@ -29,7 +29,7 @@ struct StoredEntryTests {
         pool.elapse(2_000)
 
         #expect(!isInMemory && isKnown && pool[1].entry(at: pool[1].lastIndex) != nil)
-        #expect(pool[3].appliedIndex == pool[1].lastIndex && pool[3].snapshotIndex == .zero)
+        #expect(pool[3].appliedIndex == pool[1].lastIndex && pool[3].stateSnapshotIndex == .zero)
         #expect(reads(pool, by: 1) > 10)
         #expect(pool.violations == [])
     }
@@ -55,7 +55,7 @@ struct StoredEntryTests {
     }
 
     @Test("a leader keeps working if a follower dies while it catches up, and a snapshot then drops its next entries (hazard L7)")
-    func silentFollowerBehindSnapshot() {
+    func silentFollowerBehindStateSnapshot() {
         var settings = RaftSettings()
         (settings.entriesInMemory, settings.messageEntries, settings.inflightMessages, settings.trailingEntries) = (4, 2, 8, 0)
         var pool = Pool(voters(1, 2, 3), settings: settings)
@@ -78,12 +78,12 @@ struct StoredEntryTests {
         pool.elapse(2_000)
 
         #expect(before?.state == .replicate && before?.isRecentlyActive == false)
-        #expect(pool[3].appliedIndex == pool[1].lastIndex && pool[3].snapshotIndex == pool[1].snapshotIndex)
+        #expect(pool[3].appliedIndex == pool[1].lastIndex && pool[3].stateSnapshotIndex == pool[1].stateSnapshotIndex)
         #expect(pool.violations == [])
     }
 
     @Test("entries from the disk stay readable after a snapshot, for a follower that is a little behind")
-    func readsBehindSnapshot() {
+    func readsBehindStateSnapshot() {
         var pool = pool()
         pool.elect(1)
         for number in 1...20 { pool.propose("x\(number)", at: 1) }
@@ -96,8 +96,8 @@ struct StoredEntryTests {
         pool.heal()
         pool.elapse(2_000)
 
-        #expect(pool[1].snapshotIndex > index(60))
-        #expect(pool[3].appliedIndex == pool[1].lastIndex && pool[3].snapshotIndex == .zero)
+        #expect(pool[1].stateSnapshotIndex > index(60))
+        #expect(pool[3].appliedIndex == pool[1].lastIndex && pool[3].stateSnapshotIndex == .zero)
         #expect(pool.violations == [])
     }
 
@@ -123,7 +123,7 @@ struct StoredEntryTests {
 
         let effects = leader.step(.entriesRead(from: index(10), []), at: pool.now)
 
-        let isSnapshot = effects.bodies(to: 3).first.map { if case .snapshotPart = $0 { true } else { false } }
+        let isSnapshot = effects.bodies(to: 3).first.map { if case .stateSnapshotPart = $0 { true } else { false } }
         #expect(isSnapshot == true && leader.firstIndex == index(11))
     }
 

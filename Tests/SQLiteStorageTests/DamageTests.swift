@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Damage is refused with the name of the row, and never shortens the log (hazard B16)")
 struct DamageTests {
-    private let snapshot = RaftSnapshot(
+    private let stateSnapshot = StateSnapshot(
         index: LogIndex(2), term: Term(1), configuration: RaftConfiguration(voters: [ServerID(1)]),
         data: [UInt8](repeating: 9, count: 5_000))
 
@@ -16,18 +16,18 @@ struct DamageTests {
         let folder = try TemporaryFolder()
         try folder.create(
             RaftStoredState(
-                hardState: RaftHardState(term: Term(1), votedFor: ServerID(1)), snapshot: snapshot,
+                hardState: RaftHardState(term: Term(1), votedFor: ServerID(1)), stateSnapshot: stateSnapshot,
                 entries: (3...8).map { entry($0, term: 1, bytes: 700) })
         ).close()
         return folder
     }
 
-    private func failure(of folder: TemporaryFolder) -> StorageError? {
+    private func failure(of folder: TemporaryFolder) -> LogStoreError? {
         do {
             _ = try folder.reopened()
             return nil
         } catch {
-            return error as? StorageError
+            return error as? LogStoreError
         }
     }
 

@@ -40,9 +40,9 @@ struct FailingDiskTests {
         let storage = try folder.open()
         disk.follow(FaultDisk.Plan(failsAtSync: disk.syncs + 1))
 
-        #expect(throws: StorageError.inputOutput(path: folder.database, code: SQLiteCode.syncFailed)) { try storage.load() }
+        #expect(throws: LogStoreError.inputOutput(path: folder.database, code: SQLiteCode.syncFailed)) { try storage.load() }
 
-        #expect(throws: StorageError.inputOutput(path: folder.database, code: SQLiteCode.syncFailed)) { try storage.load() }
+        #expect(throws: LogStoreError.inputOutput(path: folder.database, code: SQLiteCode.syncFailed)) { try storage.load() }
         #expect(storage.perform([RaftWrite(sequence: 1, hardState: .initial)]).acknowledged == [])
         storage.close()
         #expect(throws: folder.refusedBefore()) { try folder.open() }

@@ -16,12 +16,12 @@ struct MetricsTests {
         limits.forcedCheckpointBytes = 1
         let storage = try SQLitePoolStorage(path: folder.database, coding: SimpleEntryCoding(), limits: limits, factory: store)
         let before = await figures(store)
-        let snapshot = RaftSnapshot(
+        let stateSnapshot = StateSnapshot(
             index: LogIndex(1), term: Term(1), configuration: RaftConfiguration(voters: [ServerID(1)]), data: [1, 2, 3])
 
         let outcomes = storage.perform([
             RaftWrite(sequence: 1, entries: [entry(1, term: 1), entry(2, term: 1)]), RaftWrite(sequence: 2, entries: [entry(3, term: 1)]),
-            RaftWrite(sequence: 3, snapshot: snapshot),
+            RaftWrite(sequence: 3, stateSnapshot: stateSnapshot),
         ])
         let sizes = await figures(storage)
         storage.close()
@@ -31,7 +31,7 @@ struct MetricsTests {
         #expect(before.values.allSatisfy { $0 == 0 }, "\(before)")
         #expect(after["ovm_storage_transaction_seconds"] == 3 && after["ovm_storage_transaction_writes"] == 3)
         #expect(after["ovm_storage_entries_written_total"] == 3)
-        #expect(after["ovm_storage_snapshots_total"] == 1)
+        #expect(after["ovm_storage_state_snapshots_total"] == 1)
         #expect((after["ovm_storage_written_bytes_total"] ?? 0) > 0)
         #expect((after["ovm_storage_checkpoints_total"] ?? 0) >= 1)
         #expect((sizes["ovm_storage_database_bytes"] ?? 0) > 0 && sizes["ovm_storage_wal_bytes"] != nil)

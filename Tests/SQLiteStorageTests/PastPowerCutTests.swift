@@ -8,35 +8,35 @@ import Testing
 struct PastPowerCutTests {
     /// The readable history: its first snapshot, and the entries from there to the end of the log.
     private struct Past: Hashable {
-        var snapshot: RaftSnapshot?
+        var stateSnapshot: StateSnapshot?
         var entries: [UInt64]
     }
 
-    private static func snapshot(_ index: UInt64) -> RaftSnapshot {
-        RaftSnapshot(
+    private static func stateSnapshot(_ index: UInt64) -> StateSnapshot {
+        StateSnapshot(
             index: LogIndex(index), term: Term(1), configuration: RaftConfiguration(voters: [ServerID(1)]),
             data: [UInt8](repeating: UInt8(index), count: 30_000))
     }
 
     private static let writes: [RaftWrite] = [
-        RaftWrite(sequence: 1, entries: (1...6).map { entry($0, term: 1) }), RaftWrite(sequence: 2, snapshot: snapshot(4)),
-        RaftWrite(sequence: 3, entries: (7...12).map { entry($0, term: 1) }), RaftWrite(sequence: 4, snapshot: snapshot(8)),
-        RaftWrite(sequence: 5, snapshot: snapshot(20), snapshotReplacesLog: true),
-        RaftWrite(sequence: 6, entries: [entry(21, term: 1), entry(22, term: 1)]), RaftWrite(sequence: 7, snapshot: snapshot(21)),
+        RaftWrite(sequence: 1, entries: (1...6).map { entry($0, term: 1) }), RaftWrite(sequence: 2, stateSnapshot: stateSnapshot(4)),
+        RaftWrite(sequence: 3, entries: (7...12).map { entry($0, term: 1) }), RaftWrite(sequence: 4, stateSnapshot: stateSnapshot(8)),
+        RaftWrite(sequence: 5, stateSnapshot: stateSnapshot(20), stateSnapshotReplacesLog: true),
+        RaftWrite(sequence: 6, entries: [entry(21, term: 1), entry(22, term: 1)]), RaftWrite(sequence: 7, stateSnapshot: stateSnapshot(21)),
     ]
 
     /// `pasts[n]` is the history after the write with sequence n.
     private static let pasts = [
         Past(entries: []), Past(entries: Array(1...6)), Past(entries: Array(1...6)), Past(entries: Array(1...12)),
-        Past(snapshot: snapshot(4), entries: Array(5...12)), Past(snapshot: snapshot(20), entries: []),
-        Past(snapshot: snapshot(20), entries: [21, 22]), Past(snapshot: snapshot(20), entries: [21, 22]),
+        Past(stateSnapshot: stateSnapshot(4), entries: Array(5...12)), Past(stateSnapshot: stateSnapshot(20), entries: []),
+        Past(stateSnapshot: stateSnapshot(20), entries: [21, 22]), Past(stateSnapshot: stateSnapshot(20), entries: [21, 22]),
     ]
 
     private func past(in folder: TemporaryFolder) async throws -> Past {
         let storage = try folder.open()
         defer { storage.close() }
         let content = StoredContent(try storage.load())
-        let last = content.entries.last?.index ?? content.snapshot?.index ?? .zero
+        let last = content.entries.last?.index ?? content.stateSnapshot?.index ?? .zero
         var first = LogIndex(1)
         // The error for an index that is too early contains the first stored index.
         do throws(PastError) {
@@ -47,12 +47,12 @@ struct PastPowerCutTests {
         }
         let beginning = try await storage.pastBeginning(before: first)
         var entries: [UInt64] = []
-        var base = beginning.snapshot?.index ?? .zero
+        var base = beginning.stateSnapshot?.index ?? .zero
         while base < last {
             entries += try await storage.pastEntries(after: base, through: last).map(\.index.number)
             base = LogIndex(entries.last ?? last.number)
         }
-        return Past(snapshot: beginning.snapshot, entries: entries)
+        return Past(stateSnapshot: beginning.stateSnapshot, entries: entries)
     }
 
     @Test("the history is complete after a power failure, and not older than the last acknowledged write")

@@ -9,8 +9,8 @@ import Testing
 struct PastTests {
     private let members = RaftConfiguration(voters: [ServerID(1)])
 
-    private func snapshot(_ index: UInt64, term: UInt64 = 1, bytes: Int = 3) -> RaftSnapshot {
-        RaftSnapshot(
+    private func stateSnapshot(_ index: UInt64, term: UInt64 = 1, bytes: Int = 3) -> StateSnapshot {
+        StateSnapshot(
             index: LogIndex(index), term: Term(term), configuration: members, data: [UInt8](repeating: UInt8(index), count: bytes))
     }
 
@@ -18,8 +18,8 @@ struct PastTests {
     private func compacted(_ folder: TemporaryFolder) throws -> SQLitePoolStorage {
         let storage = try folder.create()
         _ = storage.perform([
-            RaftWrite(sequence: 1, entries: (1...6).map { entry($0, term: 1) }), RaftWrite(sequence: 2, snapshot: snapshot(4)),
-            RaftWrite(sequence: 3, entries: (7...12).map { entry($0, term: 1) }), RaftWrite(sequence: 4, snapshot: snapshot(8)),
+            RaftWrite(sequence: 1, entries: (1...6).map { entry($0, term: 1) }), RaftWrite(sequence: 2, stateSnapshot: stateSnapshot(4)),
+            RaftWrite(sequence: 3, entries: (7...12).map { entry($0, term: 1) }), RaftWrite(sequence: 4, stateSnapshot: stateSnapshot(8)),
         ])
         return storage
     }
@@ -46,37 +46,37 @@ struct PastTests {
         defer { storage.close() }
         _ = storage.perform([RaftWrite(sequence: 1, entries: (1...3).map { entry($0, term: 1) })])
 
-        #expect(try await storage.pastBeginning(before: LogIndex(2)) == PastBeginning(snapshot: nil, first: LogIndex(1)))
+        #expect(try await storage.pastBeginning(before: LogIndex(2)) == PastBeginning(stateSnapshot: nil, first: LogIndex(1)))
         #expect(try await storage.pastEntries(after: .zero, through: LogIndex(2)) == [entry(1, term: 1), entry(2, term: 1)])
     }
 
     @Test("after the first snapshot, the history still begins with the first entry, but the log does not")
-    func keepsWhatTheFirstSnapshotStandsFor() async throws {
+    func keepsWhatTheFirstStateSnapshotStandsFor() async throws {
         let folder = try TemporaryFolder()
         let storage = try folder.create()
         _ = storage.perform([
-            RaftWrite(sequence: 1, entries: (1...5).map { entry($0, term: 1) }), RaftWrite(sequence: 2, snapshot: snapshot(4)),
+            RaftWrite(sequence: 1, entries: (1...5).map { entry($0, term: 1) }), RaftWrite(sequence: 2, stateSnapshot: stateSnapshot(4)),
         ])
         defer { storage.close() }
 
-        #expect(try await storage.pastBeginning(before: LogIndex(3)) == PastBeginning(snapshot: nil, first: LogIndex(1)))
+        #expect(try await storage.pastBeginning(before: LogIndex(3)) == PastBeginning(stateSnapshot: nil, first: LogIndex(1)))
         #expect(try await storage.pastEntries(after: .zero, through: LogIndex(5)) == (1...5).map { entry($0, term: 1) })
         let loaded = StoredContent(try storage.load())
-        #expect(loaded.snapshot == snapshot(4))
+        #expect(loaded.stateSnapshot == stateSnapshot(4))
         #expect(loaded.entries == [entry(5, term: 1)])
     }
 
     @Test("after the next snapshot, the history begins with the former one, also after a restart")
-    func beginsWithTheFormerSnapshot() async throws {
+    func beginsWithTheFormerStateSnapshot() async throws {
         let folder = try TemporaryFolder()
         try compacted(folder).close()
         let storage = try folder.open()
         defer { storage.close() }
         _ = try storage.load()
 
-        #expect(try await storage.pastBeginning(before: LogIndex(7)) == PastBeginning(snapshot: snapshot(4), first: LogIndex(4)))
-        #expect(try await storage.pastBeginning(before: LogIndex(4)).snapshot == snapshot(4))
-        #expect(try await storage.pastBeginning(before: LogIndex(8)).snapshot == snapshot(8))
+        #expect(try await storage.pastBeginning(before: LogIndex(7)) == PastBeginning(stateSnapshot: stateSnapshot(4), first: LogIndex(4)))
+        #expect(try await storage.pastBeginning(before: LogIndex(4)).stateSnapshot == stateSnapshot(4))
+        #expect(try await storage.pastBeginning(before: LogIndex(8)).stateSnapshot == stateSnapshot(8))
         #expect(try await storage.pastEntries(after: LogIndex(4), through: LogIndex(12)) == (5...12).map { entry($0, term: 1) })
     }
 
@@ -98,34 +98,34 @@ struct PastTests {
     }
 
     @Test("without a log that leads to a leader's snapshot, no history is kept", arguments: [(6, true), (20, true), (20, false)])
-    func endsWithAForeignSnapshot(index: UInt64, replacesLog: Bool) async throws {
+    func endsWithAForeignStateSnapshot(index: UInt64, replacesLog: Bool) async throws {
         let folder = try TemporaryFolder()
         let storage = try folder.create()
         defer { storage.close() }
         _ = storage.perform([
-            RaftWrite(sequence: 1, entries: (1...6).map { entry($0, term: 1) }), RaftWrite(sequence: 2, snapshot: snapshot(4)),
+            RaftWrite(sequence: 1, entries: (1...6).map { entry($0, term: 1) }), RaftWrite(sequence: 2, stateSnapshot: stateSnapshot(4)),
             RaftWrite(sequence: 3, entries: (7...8).map { entry($0, term: 1) }),
-            RaftWrite(sequence: 4, snapshot: snapshot(index, term: 2), snapshotReplacesLog: replacesLog),
+            RaftWrite(sequence: 4, stateSnapshot: stateSnapshot(index, term: 2), stateSnapshotReplacesLog: replacesLog),
             RaftWrite(sequence: 5, entries: [entry(index + 1, term: 2)]),
         ])
 
         let refused = await refusal { () throws(PastError) in _ = try await storage.pastBeginning(before: LogIndex(index - 1)) }
 
         #expect(refused == .notKept(first: LogIndex(index)))
-        #expect(try await storage.pastBeginning(before: LogIndex(index + 1)).snapshot == snapshot(index, term: 2))
+        #expect(try await storage.pastBeginning(before: LogIndex(index + 1)).stateSnapshot == stateSnapshot(index, term: 2))
         #expect(try await storage.pastEntries(after: LogIndex(index), through: LogIndex(index + 1)) == [entry(index + 1, term: 2)])
     }
 
     @Test("deleted history leaves no rows")
-    func dropsWithTheNextSnapshot() throws {
+    func dropsWithTheNextStateSnapshot() throws {
         let folder = try TemporaryFolder()
         try compacted(folder).close()
 
         let database = try SQLiteDatabase(path: folder.database)
-        let snapshots = try database.texts("SELECT log_index FROM snapshot ORDER BY log_index")
+        let stateSnapshots = try database.texts("SELECT log_index FROM snapshot ORDER BY log_index")
         let entries = try database.texts("SELECT log_index FROM log ORDER BY log_index")
 
-        #expect(snapshots == ["4", "8"])
+        #expect(stateSnapshots == ["4", "8"])
         #expect(entries == (5...12).map(String.init))
     }
 

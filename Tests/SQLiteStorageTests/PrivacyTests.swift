@@ -7,12 +7,12 @@ import Testing
 
 @Suite("Access to the database")
 struct PrivacyTests {
-    private func refusal(_ work: () throws -> SQLitePoolStorage) -> StorageError? {
+    private func refusal(_ work: () throws -> SQLitePoolStorage) -> LogStoreError? {
         do {
             try work().close()
             return nil
         } catch {
-            return error as? StorageError
+            return error as? LogStoreError
         }
     }
 
@@ -42,8 +42,8 @@ struct PrivacyTests {
         let widened = name.isEmpty ? mode | 0o700 : mode
         try FileManager.default.setAttributes([.posixPermissions: widened], ofItemAtPath: path)
 
-        let cure = name.isEmpty ? "chmod 700" : "chmod 600"
-        let reason = "\(path) has mode \(String(widened, radix: 8)), so other users can access it. Run `\(cure) \(path)`."
+        let remedy = name.isEmpty ? "chmod 700" : "chmod 600"
+        let reason = "\(path) has mode \(String(widened, radix: 8)), so other users can access it. Run `\(remedy) \(path)`."
         #expect(refusal { try folder.open() } == .cannotOpen(path: folder.database, reason: reason))
     }
 
@@ -105,7 +105,7 @@ struct PrivacyTests {
             do {
                 try SQLitePoolStorage(path: path, coding: SimpleEntryCoding()).close()
             } catch {
-                exit(error as? StorageError == .inUse(path: path) ? 42 : 43)
+                exit(error as? LogStoreError == .inUse(path: path) ? 42 : 43)
             }
         }
     }

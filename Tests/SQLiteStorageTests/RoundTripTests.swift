@@ -12,9 +12,9 @@ struct RoundTripTests {
     @Test("a new database has its initial content")
     func keepsInitialState() throws {
         let folder = try TemporaryFolder()
-        let snapshot = RaftSnapshot(index: LogIndex(7), term: Term(3), configuration: members, data: [1, 2, 3])
+        let stateSnapshot = StateSnapshot(index: LogIndex(7), term: Term(3), configuration: members, data: [1, 2, 3])
         let initial = RaftStoredState(
-            hardState: RaftHardState(term: Term(4), votedFor: ServerID(2)), snapshot: snapshot,
+            hardState: RaftHardState(term: Term(4), votedFor: ServerID(2)), stateSnapshot: stateSnapshot,
             entries: [
                 RaftEntry(index: LogIndex(8), term: Term(3), content: .noOperation, size: 0),
                 RaftEntry(index: LogIndex(9), term: Term(4), content: .configuration(members), size: 12),
@@ -86,17 +86,18 @@ struct RoundTripTests {
     func compacts() throws {
         let folder = try TemporaryFolder()
         let storage = try folder.create()
-        let snapshot = RaftSnapshot(index: LogIndex(3), term: Term(1), configuration: members, data: [UInt8](repeating: 7, count: 300_000))
+        let stateSnapshot = StateSnapshot(
+            index: LogIndex(3), term: Term(1), configuration: members, data: [UInt8](repeating: 7, count: 300_000))
 
         let outcomes = storage.perform([
-            RaftWrite(sequence: 1, entries: (1...5).map { entry($0, term: 1) }), RaftWrite(sequence: 2, snapshot: snapshot),
+            RaftWrite(sequence: 1, entries: (1...5).map { entry($0, term: 1) }), RaftWrite(sequence: 2, stateSnapshot: stateSnapshot),
             RaftWrite(sequence: 3, entries: [entry(6, term: 1)]),
         ])
         storage.close()
 
         #expect(outcomes.acknowledged == [1, 2, 3])
         let content = try folder.reopened()
-        #expect(content.snapshot == snapshot)
+        #expect(content.stateSnapshot == stateSnapshot)
         #expect(content.entries == [entry(4, term: 1), entry(5, term: 1), entry(6, term: 1)])
     }
 
@@ -104,18 +105,18 @@ struct RoundTripTests {
     func installs(index: UInt64) throws {
         let folder = try TemporaryFolder()
         let storage = try folder.create()
-        let snapshot = RaftSnapshot(index: LogIndex(index), term: Term(2), configuration: members, data: [])
+        let stateSnapshot = StateSnapshot(index: LogIndex(index), term: Term(2), configuration: members, data: [])
 
         let outcomes = storage.perform([
             RaftWrite(sequence: 1, entries: (1...5).map { entry($0, term: 1) }),
-            RaftWrite(sequence: 2, snapshot: snapshot, snapshotReplacesLog: true),
+            RaftWrite(sequence: 2, stateSnapshot: stateSnapshot, stateSnapshotReplacesLog: true),
             RaftWrite(sequence: 3, entries: [entry(index + 1, term: 2)]),
         ])
         storage.close()
 
         #expect(outcomes.acknowledged == [1, 2, 3])
         let content = try folder.reopened()
-        #expect(content.snapshot == snapshot)
+        #expect(content.stateSnapshot == stateSnapshot)
         #expect(content.entries == [entry(index + 1, term: 2)])
     }
 

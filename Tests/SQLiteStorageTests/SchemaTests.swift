@@ -25,7 +25,7 @@ struct SchemaTests {
     private let content: StoredContent = {
         var content = StoredContent()
         content.hardState = RaftHardState(term: Term(2), votedFor: ServerID(3))
-        content.snapshot = RaftSnapshot(
+        content.stateSnapshot = StateSnapshot(
             index: LogIndex(2), term: Term(1), configuration: RaftConfiguration(voters: [ServerID(1)]), data: [0xC0, 0xFF, 0xEE])
         content.entries = [
             RaftEntry(index: LogIndex(3), term: Term(1), content: .noOperation, size: 0),

@@ -39,7 +39,7 @@ final class TemporaryFolder: Sendable {
     func removeRefusalMark() throws { try FileManager.default.removeItem(atPath: database + ".refused") }
 
     /// Returns the expected error for a database with the mark.
-    func refusedBefore() -> StorageError { .refusedBefore(path: database, mark: database + ".refused") }
+    func refusedBefore() -> LogStoreError { .refusedBefore(path: database, mark: database + ".refused") }
 
     /// Copies the files to a second folder, in the state that a killed process would leave.
     func copyAsIfKilled() throws -> TemporaryFolder {
@@ -54,14 +54,14 @@ final class TemporaryFolder: Sendable {
 /// A `RaftStoredState` that supports comparison.
 struct StoredContent: Hashable {
     var hardState = RaftHardState.initial
-    var snapshot: RaftSnapshot?
+    var stateSnapshot: StateSnapshot?
     var entries: [RaftEntry] = []
 
     init() {}
 
     init(_ state: RaftStoredState) {
         hardState = state.hardState
-        snapshot = state.snapshot
+        stateSnapshot = state.stateSnapshot
         entries = state.entries
     }
 }
@@ -70,7 +70,7 @@ struct StoredContent: Hashable {
 final class Outcomes: Sendable {
     struct Outcome: Hashable {
         let sequence: UInt64
-        let error: StorageError?
+        let error: LogStoreError?
     }
 
     private let told = Mutex<[Outcome]>([])
@@ -78,7 +78,7 @@ final class Outcomes: Sendable {
 
     var all: [Outcome] { told.withLock { $0 } }
     var acknowledged: [UInt64] { all.filter { $0.error == nil }.map(\.sequence) }
-    var errors: [StorageError] { all.compactMap(\.error) }
+    var errors: [LogStoreError] { all.compactMap(\.error) }
 
     func issue(_ write: RaftWrite, to storage: SQLitePoolStorage) {
         open.enter()

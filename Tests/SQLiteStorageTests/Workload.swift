@@ -17,7 +17,7 @@ struct Workload {
         }
     }
 
-    private var lastIndex: UInt64 { content.entries.last?.index.number ?? content.snapshot?.index.number ?? 0 }
+    private var lastIndex: UInt64 { content.entries.last?.index.number ?? content.stateSnapshot?.index.number ?? 0 }
 
     private mutating func nextWrite(_ random: inout SplitMix64) -> RaftWrite {
         let sequence = UInt64(writes.count + 1)
@@ -58,24 +58,24 @@ struct Workload {
     private mutating func compaction(_ sequence: UInt64, _ random: inout SplitMix64) -> RaftWrite {
         let dropped = Int.random(in: 1..<content.entries.count, using: &random)
         let last = content.entries[dropped - 1]
-        let snapshot = snapshot(at: last.index, term: last.term, &random)
+        let stateSnapshot = stateSnapshot(at: last.index, term: last.term, &random)
         content.entries.removeSubrange(..<dropped)
-        content.snapshot = snapshot
-        return RaftWrite(sequence: sequence, snapshot: snapshot)
+        content.stateSnapshot = stateSnapshot
+        return RaftWrite(sequence: sequence, stateSnapshot: stateSnapshot)
     }
 
     private mutating func installation(_ sequence: UInt64, _ random: inout SplitMix64) -> RaftWrite {
         let hardState = vote(&random)
         let index = LogIndex(lastIndex + UInt64.random(in: 1...9, using: &random))
-        let snapshot = snapshot(at: index, term: hardState.term, &random)
+        let stateSnapshot = stateSnapshot(at: index, term: hardState.term, &random)
         content.entries = []
-        content.snapshot = snapshot
-        return RaftWrite(sequence: sequence, hardState: hardState, snapshot: snapshot, snapshotReplacesLog: true)
+        content.stateSnapshot = stateSnapshot
+        return RaftWrite(sequence: sequence, hardState: hardState, stateSnapshot: stateSnapshot, stateSnapshotReplacesLog: true)
     }
 
-    private func snapshot(at index: LogIndex, term: Term, _ random: inout SplitMix64) -> RaftSnapshot {
+    private func stateSnapshot(at index: LogIndex, term: Term, _ random: inout SplitMix64) -> StateSnapshot {
         let size = Int.random(in: 0...20_000, using: &random)
-        return RaftSnapshot(
+        return StateSnapshot(
             index: index, term: term, configuration: RaftConfiguration(voters: [ServerID(1), ServerID(2)]),
             data: (0..<size).map { UInt8(truncatingIfNeeded: UInt64($0) &+ index.number) })
     }

@@ -41,7 +41,7 @@ struct WriteAheadLogDamageTests {
             damaged[Self.header + (number - 1) * Self.frame + offset] ^= 4
             try damaged.write(to: log(of: folder))
             let copy = try folder.copyAsIfKilled()
-            #expect(throws: StorageError.damaged(path: copy.database + "-wal", row: "frame[\(number)]")) { try copy.reopened() }
+            #expect(throws: LogStoreError.damaged(path: copy.database + "-wal", row: "frame[\(number)]")) { try copy.reopened() }
         }
     }
 
@@ -52,7 +52,7 @@ struct WriteAheadLogDamageTests {
         damaged[offset] ^= 1
         try damaged.write(to: log(of: folder))
 
-        #expect(throws: StorageError.damaged(path: folder.database + "-wal", row: "header")) { try folder.reopened() }
+        #expect(throws: LogStoreError.damaged(path: folder.database + "-wal", row: "header")) { try folder.reopened() }
     }
 
     @Test("a torn last transaction that was never acknowledged is ignored", arguments: [1, 24, 2_000, 4_119])

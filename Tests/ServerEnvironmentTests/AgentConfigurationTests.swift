@@ -7,7 +7,7 @@ import Testing
 struct AgentConfigurationTests {
     private static let usual = AgentConfiguration(
         pool: "00000000-0000-4000-8000-000000000001", poolName: "pool", server: 1, name: "a", peerAddress: "127.0.0.1:8899",
-        queryAddress: "127.0.0.1:4443", roles: ["vm", "utility"], hypervisor: .simulated, storage: "00000000-0000-4000-8000-000000000002",
+        apiAddress: "127.0.0.1:4443", roles: ["vm", "utility"], hypervisor: .simulated, storage: "00000000-0000-4000-8000-000000000002",
         initialPeers: [.init(server: 2, name: "b", address: "[::1]:8899", key: String(repeating: "0a", count: 32))],
         timing: .init(heartbeatMilliseconds: 50, electionMilliseconds: 250), storageRoots: ["/OVS", "/srv/xen"],
         requestsPerSecond: 5_000)
@@ -68,8 +68,8 @@ struct AgentConfigurationTests {
             ("name", "a b", "`name` must have 1 to 63 letters, digits, dots, hyphens or underscores"),
             ("poolName", "", "`poolName` must be 1 to 256 bytes long"),
             ("peerAddress", "localhost", "`peerAddress` must have the form HOST:PORT"),
-            ("queryAddress", String(repeating: ":", count: 261), "`queryAddress` must have the form HOST:PORT"),
-            ("queryAddress", "127.0.0.1:8899", "`peerAddress` and `queryAddress` are the same"),
+            ("apiAddress", String(repeating: ":", count: 261), "`apiAddress` must have the form HOST:PORT"),
+            ("apiAddress", "127.0.0.1:8899", "`peerAddress` and `apiAddress` are the same"),
             ("roles", ["master"], "`roles` may only contain `vm` and `utility`"),
             ("hypervisor", "kvm", "`hypervisor` has an unknown value"),
             ("initialPeers", [peer, peer], "`initialPeers` contains a server twice"),

@@ -4,8 +4,8 @@ import Testing
 
 @Suite("Blocking calls")
 struct CallTests {
-    private static func run(_ threads: CallThreads, patience: Duration?, _ work: @escaping @Sendable () -> Int) async throws -> Int {
-        try await threads.run(patience: patience, slowness: .seconds(60), onSlow: { _ in }, work)
+    private static func run(_ threads: CallThreads, timeout: Duration?, _ work: @escaping @Sendable () -> Int) async throws -> Int {
+        try await threads.run(timeout: timeout, slowness: .seconds(60), onSlow: { _ in }, work)
     }
 
     @Test("a hanging call ends at its timeout, and other calls continue")
@@ -15,13 +15,13 @@ struct CallTests {
         defer { release.signal() }
 
         await #expect(throws: CallEnd.timedOut) {
-            try await Self.run(threads, patience: .milliseconds(20)) {
+            try await Self.run(threads, timeout: .milliseconds(20)) {
                 release.wait()
                 return 1
             }
         }
 
-        for number in 0..<8 { #expect(try await Self.run(threads, patience: .seconds(30), { number }) == number) }
+        for number in 0..<8 { #expect(try await Self.run(threads, timeout: .seconds(30), { number }) == number) }
     }
 
     @Test("if all threads hang, calls wait in a queue, and a full queue rejects them")
@@ -31,20 +31,20 @@ struct CallTests {
 
         for _ in 0..<2 {
             await #expect(throws: CallEnd.timedOut) {
-                try await Self.run(threads, patience: .milliseconds(20)) {
+                try await Self.run(threads, timeout: .milliseconds(20)) {
                     release.wait()
                     return 1
                 }
             }
         }
-        await #expect(throws: CallEnd.refused) { try await Self.run(threads, patience: nil) { 3 } }
+        await #expect(throws: CallEnd.refused) { try await Self.run(threads, timeout: nil) { 3 } }
 
         release.signal()
         release.signal()
         // The two cancelled calls have ended or end now, so the queue has space again.
         var answer: Int?
         while answer == nil {
-            do { answer = try await Self.run(threads, patience: nil) { 4 } } catch { await Task.yield() }
+            do { answer = try await Self.run(threads, timeout: nil) { 4 } } catch { await Task.yield() }
         }
         #expect(answer == 4)
     }
@@ -55,7 +55,7 @@ struct CallTests {
         let release = DispatchSemaphore(value: 0)
         defer { release.signal() }
         let caller = Task {
-            try await Self.run(threads, patience: nil) {
+            try await Self.run(threads, timeout: nil) {
                 release.wait()
                 return 1
             }
@@ -71,7 +71,7 @@ struct CallTests {
         let threads = CallThreads(most: 1, mostWaiting: 1)
         let release = DispatchSemaphore(value: 0)
 
-        let answer = try await threads.run(patience: nil, slowness: .milliseconds(5), onSlow: { _ in release.signal() }) {
+        let answer = try await threads.run(timeout: nil, slowness: .milliseconds(5), onSlow: { _ in release.signal() }) {
             release.wait()
             release.wait()
             return 5

@@ -169,20 +169,20 @@ struct MachineTests {
     func seesTakenPort(_ host: String) throws {
         let listener = try Listener(host: host)
 
-        #expect(FreePorts.obstacle(host: host, port: listener.port) == .portTaken)
+        #expect(FreePorts.blockedReason(host: host, port: listener.port) == .portTaken)
     }
 
     @Test("a foreign address and an unknown name have their own errors, and a free port has none")
-    func tellsObstaclesApart() throws {
+    func tellsBlockedReasonsApart() throws {
         let port = try FreePorts.choose(1)[0]
 
         // TEST-NET-1 (RFC 5737) belongs to nobody, and .invalid (RFC 6761) has no names.
-        let foreign = FreePorts.obstacle(host: "192.0.2.1", port: port)
-        let nameless = FreePorts.obstacle(host: "server.invalid", port: port)
+        let foreign = FreePorts.blockedReason(host: "192.0.2.1", port: port)
+        let nameless = FreePorts.blockedReason(host: "server.invalid", port: port)
 
         #expect(foreign == .foreignAddress)
         guard case .unknownHost = nameless else { throw Missing() }
-        #expect(FreePorts.obstacle(host: "localhost", port: port) == nil)
+        #expect(FreePorts.blockedReason(host: "localhost", port: port) == nil)
     }
 
     @Test("core dumps are disabled, to files and to programs, and the limit on open files is at its maximum")

@@ -110,7 +110,7 @@ struct FolderTests {
     func givesUp() async throws {
         try await withFolder { (folder) async throws in
             let socket = try folder.listen()
-            let client = SimulatedHypervisor(socketPath: folder.socket, patience: .milliseconds(50))
+            let client = SimulatedHypervisor(socketPath: folder.socket, timeout: .milliseconds(50))
 
             let message = await messageOfListing(client)
 

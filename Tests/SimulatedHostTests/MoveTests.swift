@@ -96,7 +96,8 @@ private let cancelled = DomainOperationResult.failed(cause: "The migration was c
         let travelling = try required(after.travelling.first)
         #expect(travelling.name == "machine-7" && travelling.memory == Mebibytes(2_048) && travelling.hasRun == .milliseconds(1_200))
         #expect(scene.perform(.unpause(domain: domain)) != .done)
-        #expect(scene.perform(.suspend(domain: domain, to: DomainImage(root: nil, pool: Scene.pool, stem: "m", epoch: .none))) != .done)
+        #expect(
+            scene.perform(.suspend(domain: domain, to: SavedStateLocation(root: nil, pool: Scene.pool, stem: "m", epoch: .none))) != .done)
         #expect(scene.state(of: domain) == .suspended)
         #expect(scene.perform(.unsuspend(domain: domain)) == .done && scene.state(of: domain) == .running)
     }

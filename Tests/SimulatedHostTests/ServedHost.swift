@@ -11,8 +11,8 @@ struct ServedHost {
     let server: Task<SimulatedHostError?, Never>
 
     /// Creates another client. The caller must close it.
-    func client(patience: Duration = .seconds(20)) async throws -> SimulatedHypervisor {
-        try await SimulatedHypervisor.connect(socketPath: folder.socket, patience: patience)
+    func client(timeout: Duration = .seconds(20)) async throws -> SimulatedHypervisor {
+        try await SimulatedHypervisor.connect(socketPath: folder.socket, timeout: timeout)
     }
 
     static func start(_ folder: SimulatedHostFolder) -> ServedHost {
@@ -108,9 +108,9 @@ final class RawConnection {
                 Foundation.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
             }
         }
-        var patience = timeval(tv_sec: 30, tv_usec: 0)
-        setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
-        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
+        var timeout = timeval(tv_sec: 30, tv_usec: 0)
+        setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
+        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
         guard result == 0 else { throw Missing() }
     }
 

@@ -105,7 +105,7 @@ struct UsageTests {
         try await withFolder { (folder) async throws in
             // The connection is established in the host's queue, but the host never accepts it.
             let listener = try folder.listen()
-            let client = SimulatedHypervisor(socketPath: folder.socket, patience: .milliseconds(200))
+            let client = SimulatedHypervisor(socketPath: folder.socket, timeout: .milliseconds(200))
             let start = ContinuousClock.now
 
             let error = await #expect(throws: HypervisorError.self) { try await client.usage() }

@@ -17,7 +17,7 @@ struct BlockedServerTests {
         scene.crash(server)
         scene.restart(id)
         scene.queueInput(.domainRestorerRead(restorer), for: server, after: 0)
-        scene.expect(within: 10_000) { $0.state.servers[id]?.obstacle != nil }
+        scene.expect(within: 10_000) { $0.state.servers[id]?.blockedReason != nil }
 
         scene.advance(milliseconds: 5_000)
         scene.submit(.declareDead(server: id, session: try #require(scene.state.servers[id]).session), to: master)

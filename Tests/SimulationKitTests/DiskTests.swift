@@ -15,7 +15,8 @@ import Testing
     private static var writing: SimulatedDisk {
         var disk = SimulatedDisk(
             RaftStoredState(
-                hardState: RaftHardState(term: Term(1), votedFor: nil), snapshot: nil, entries: [entry(1, term: 1), entry(2, term: 1)]))
+                hardState: RaftHardState(term: Term(1), votedFor: nil), stateSnapshot: nil, entries: [entry(1, term: 1), entry(2, term: 1)])
+        )
         disk.ask(RaftWrite(sequence: 1, hardState: RaftHardState(term: Term(2), votedFor: ServerID(2))))
         disk.ask(RaftWrite(sequence: 2, truncateFrom: LogIndex(2), entries: [entry(2, term: 2), entry(3, term: 2)]))
         disk.ask(RaftWrite(sequence: 3, entries: [entry(4, term: 2)]))

@@ -52,7 +52,7 @@ import Testing
         let runs = expect(
             [
                 \.crashes, \.powerCuts, \.gracefulStops, \.partitions, \.pauses, \.suspensions, \.clockSteps, \.hostFaults,
-                \.membershipChanges, \.snapshots, \.restores, \.reads, \.refusedWrites, \.lostMessages, \.doubledMessages,
+                \.membershipChanges, \.stateSnapshots, \.restores, \.reads, \.refusedWrites, \.lostMessages, \.doubledMessages,
                 \.delayedMessages, \.overtakingMessages, \.slowDisks, \.stalledDisks, \.blackouts, \.foreignDomains,
                 \.storageOperations,
             ], in: settings)
@@ -117,7 +117,7 @@ import Testing
         case .appliesDifferently: settings.faults.crashMilliseconds = 1_000
         case .skipsJoint: settings.faults.membershipMilliseconds = 800
         case .forgetsHardState: settings.faults.crashAfterVoteMillionths = 300_000
-        case .reusesImages, .resumesBySelf, .runsReceived:
+        case .reusesSavedStates, .resumesBySelf, .runsReceived:
             // A migration or a suspend takes seconds. Faults and many requests would interrupt most of them.
             settings.faults = .none
             settings.workload.requestMilliseconds = 40

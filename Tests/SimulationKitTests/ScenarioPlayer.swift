@@ -121,17 +121,17 @@ final class ScenarioPlayer {
         let isAboutDevices = ["attach", "detach"].contains(words[0])
         let options = isAboutDevices ? [:] : try options(words.dropFirst(2).filter { $0 != "force" })
         let force = words.contains("force")
-        let patience = try options["within"].map { Duration.milliseconds(try milliseconds([$0], 0)) }
+        let timeout = try options["within"].map { Duration.milliseconds(try milliseconds([$0], 0)) }
         switch words[0] {
         case "start": return .startMachine(id)
-        case "stop": return .stopMachine(id, force: force, patience: patience)
-        case "reboot": return .rebootMachine(id, force: force, patience: patience)
+        case "stop": return .stopMachine(id, force: force, timeout: timeout)
+        case "reboot": return .rebootMachine(id, force: force, timeout: timeout)
         case "pause": return .pauseMachine(id)
         case "unpause": return .unpauseMachine(id)
         case "suspend": return .suspendMachine(id)
         case "resume": return .resumeMachine(id)
         case "migrate":
-            return .migrateMachine(id, MigrationWish(target: try options["to"].map { ServerID(UInt64(try count($0))) }))
+            return .migrateMachine(id, MigrationRequest(target: try options["to"].map { ServerID(UInt64(try count($0))) }))
         case "prefer":
             let only = options["on"] == "any" ? nil : options["on"]
             return .changeMachine(id, MachineChange(preferredServers: try only.map { [.numbered(ServerID(UInt64(try count($0))))] } ?? []))
@@ -269,12 +269,12 @@ final class ScenarioPlayer {
             let count = scene.checks.serversRunning(try machine(words, 1).id).count
             return count == (try number(words, 2)) ? "" : "\(count) run"
         case "images":
-            let count = Set(scene.serversInOrder.flatMap { $0.host.images }).count
+            let count = Set(scene.serversInOrder.flatMap { $0.host.savedStates }).count
             return count == (try number(words, 1)) ? "" : "\(count) images"
         case "dumps": return scene.report.counts.dumps == (try number(words, 1)) ? "" : "\(scene.report.counts.dumps) dumps"
         case "devices": return try lookAtDevices(words, in: scene)
-        case "obstacle":
-            let found = scene.state.obstacle(toStarting: try machine(words, 1)) ?? "none"
+        case "blockedReason":
+            let found = scene.state.blockedReason(toStarting: try machine(words, 1)) ?? "none"
             return found.contains(try word(words, 2)) ? "" : "it is: \(found)"
         case "starts": return scene.report.counts.starts == (try number(words, 1)) ? "" : "\(scene.report.counts.starts) starts"
         default: return try lookAtMachine(words)

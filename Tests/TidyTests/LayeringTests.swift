@@ -51,7 +51,7 @@ struct LayeringTests {
             "ConsoleStreams", "AgentPorts",
         ]
         let others = [
-            "StoragePort", "PeerPort", "HypervisorPort", "PoolGateway", "PoolArchive", "ConsolePort", "ConsoleGateway", "ClockPort",
+            "LogStore", "PeerPort", "HypervisorPort", "PoolGateway", "PoolArchive", "ConsolePort", "ConsoleGateway", "ClockPort",
         ]
         let sources = try Self.sources("Sources/Executables/ovm/Client") + Self.sources("Sources/Services/APIClient")
         #expect(sources.count > 40)
@@ -124,13 +124,13 @@ struct LayeringTests {
         }
     }
 
-    @Test("each room has its DESIGN.md")
+    @Test("each module has its DESIGN.md")
     func keepsDesigns() throws {
-        for floor in ["Core", "Ports", "Adapters", "Services"] {
-            let folder = Self.root.appending(path: "Sources/\(floor)")
-            for room in try FileManager.default.contentsOfDirectory(atPath: folder.path) where !room.hasPrefix(".") {
-                let design = folder.appending(path: "\(room)/DESIGN.md").path
-                #expect(FileManager.default.fileExists(atPath: design), "\(floor)/\(room)")
+        for layer in ["Core", "Ports", "Adapters", "Services"] {
+            let folder = Self.root.appending(path: "Sources/\(layer)")
+            for module in try FileManager.default.contentsOfDirectory(atPath: folder.path) where !module.hasPrefix(".") {
+                let design = folder.appending(path: "\(module)/DESIGN.md").path
+                #expect(FileManager.default.fileExists(atPath: design), "\(layer)/\(module)")
             }
         }
     }

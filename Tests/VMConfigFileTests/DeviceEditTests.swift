@@ -92,13 +92,13 @@ struct DeviceEditTests {
         #expect(try refusal(.attachInterface("mac=00:16:3e:11:22:33")).kind == .taken)
         #expect(try refusal(.attachDisk("/b.img,floppy,xvdb,w")).kind == .malformed)
         #expect(try refusal(.attachInterface("rate=fast")).kind == .malformed)
-        #expect(try refusal(.detachDisk("xvdb")).cure == "Choose one of these: xvda, hdc.")
+        #expect(try refusal(.detachDisk("xvdb")).remedy == "Choose one of these: xvda, hdc.")
         #expect(try refusal(.detachInterface("00:16:3e:00:00:09")).kind == .absent)
         #expect(try refusal(.detachInterface("-1")).kind == .absent)
         #expect(try refusal(.detachInterface("2")).kind == .absent)
-        #expect(try refusal(.insertMedium(target: "/a.iso", drive: "xvda")).cure == "Choose one of these: hdc.")
+        #expect(try refusal(.insertMedium(target: "/a.iso", drive: "xvda")).remedy == "Choose one of these: hdc.")
         #expect(try refusal(.insertMedium(target: "a.iso", drive: "hdc")).kind == .malformed)
-        #expect(try refusal(.ejectMedium(drive: "hdc"), "name = 'a'\n").cure == "It has no CD drives at all.")
+        #expect(try refusal(.ejectMedium(drive: "hdc"), "name = 'a'\n").remedy == "It has no CD drives at all.")
     }
 
     @Test("a single element is read as in its list")

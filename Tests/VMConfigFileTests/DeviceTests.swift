@@ -127,10 +127,10 @@ struct DeviceTests {
     func refusedDictionary(_ line: String) {
         let message = refusal("name = 't'\n\(line)")
 
-        let cures = [
+        let remedies = [
             "Use a name such as `vdev` or `access`.", "Use a name such as `bridge` or `mac`.", "Write one value, without commas.",
         ]
-        #expect(cures.contains { message?.contains($0) == true }, "\(message ?? "accepted")")
+        #expect(remedies.contains { message?.contains($0) == true }, "\(message ?? "accepted")")
     }
 
     @Test("trust is written as xl's flag, and a VLAN keeps its leading zeros")

@@ -133,7 +133,7 @@ struct RenderingTests {
     }
 
     @Test("a key called warnings does not hide the warnings, and JSON escapes control characters")
-    func strayWarnings() throws {
+    func unmanagedDomainWarnings() throws {
         let json = try configuration("warnings = '\\x01\\x7f'").jsonText()
 
         #expect(json.contains("\"key:warnings\": \"\\u0001\\u007f\",") && json.contains("\"warnings\": [\n"))

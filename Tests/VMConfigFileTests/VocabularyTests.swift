@@ -54,7 +54,7 @@ struct VocabularyTests {
     func namesDevice() throws {
         let refusal = try #require(throws: DomainConfigurationError.self) { try disk("target=/a") }
 
-        let examples = refusal.cure.split(separator: "\"").filter { $0.contains("PATH") }
+        let examples = refusal.remedy.split(separator: "\"").filter { $0.contains("PATH") }
 
         #expect(examples.contains { $0.contains("target=") }, "\(refusal)")
         for example in examples { #expect(try disk(String(example.replacing("PATH", with: "/a"))).target == "/a") }

@@ -29,7 +29,7 @@ private final class AttachedDisk {
     }
 }
 
-@Suite("Disks of running machines", .enabled(if: SmallXFS.obstacle == nil, "\(SmallXFS.obstacle ?? "")"))
+@Suite("Disks of running machines", .enabled(if: SmallXFS.blockedReason == nil, "\(SmallXFS.blockedReason ?? "")"))
 struct LoopDeviceTests {
     @Test("a guest sees the new size of its disk at once")
     func growsWithResize() async throws {

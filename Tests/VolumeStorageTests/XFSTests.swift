@@ -12,7 +12,7 @@ import Testing
 /// The file system is unmounted at once. Only the open folder keeps it alive, so not even a killed test leaves a mount or a loop device.
 final class SmallXFS: Sendable {
     /// The reason why this computer cannot run the tests. Nil if it can.
-    static let obstacle: String? = {
+    static let blockedReason: String? = {
         do { _ = try SmallXFS() } catch { return "The tests on XFS need root, loop devices and the package xfsprogs: \(error)." }
         return nil
     }()
@@ -49,7 +49,7 @@ final class SmallXFS: Sendable {
     }
 }
 
-@Suite("Repositories on XFS", .enabled(if: SmallXFS.obstacle == nil, "\(SmallXFS.obstacle ?? "")"))
+@Suite("Repositories on XFS", .enabled(if: SmallXFS.blockedReason == nil, "\(SmallXFS.blockedReason ?? "")"))
 struct XFSTests {
     /// Writes a file without holes.
     private func fill(_ path: String, mebibytes: Int) throws {

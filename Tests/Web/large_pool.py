@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
-PAGES = Path(__file__).resolve().parents[2] / "Sources" / "Pages"
+PAGES = Path(__file__).resolve().parents[2] / "Sources" / "WebUI"
 TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html", ".svg": "image/svg+xml"}
 SESSION = {"features": ["storage"], "singleSignOn": False, "account": {"name": "anna", "role": "administrator", "groups": [], "hasPassword": True}}
 TONES = ["Running"] * 16 + ["PoweredOff"] * 3 + ["Paused"]
@@ -20,7 +20,7 @@ def imagined_server(number):
     free = {"memoryMiB": 90000, "virtualCPUs": 300, "networkKbps": 15000000}
     return {"id": number, "name": f"xen{number:02}", "status": "active", "isReachable": True, "isMaster": number == 1, "inMaintenance": False, "machineCount": 156,
             "capacity": {"memoryMiB": 512000, "virtualCPUs": 512, "networkKbps": 20000000}, "free": free, "roles": ["vm"], "key": "0", "joinedAt": "2026-01-01T00:00:00Z",
-            "queryAddress": f"10.0.0.{number}:4443", "peerAddress": f"10.0.0.{number}:4444"}
+            "apiAddress": f"10.0.0.{number}:4443", "peerAddress": f"10.0.0.{number}:4444"}
 
 
 def machine(number, chance):
@@ -62,7 +62,7 @@ class ImaginedPool:
 
     def answer(self, address):
         path, query = urlsplit(address).path, parse_qs(urlsplit(address).query)
-        extra = {"answer": {"index": 1, "master": "xen01", "term": 1}}
+        extra = {"meta": {"index": 1, "master": "xen01", "term": 1}}
         word = path.split("/")[2]
         kind = {"vms": "machines"}.get(word, word) if path.count("/") == 2 else None
         kind = kind if kind in self.lists else None

@@ -10,7 +10,7 @@ from playwright.sync_api import expect, sync_playwright
 from conftest import Pool, launch, log_in
 from test_consoles import wait_for_colours
 
-PICTURES = Path(__file__).resolve().parents[2] / "Sources" / "Pages" / "pictures"
+PICTURES = Path(__file__).resolve().parents[2] / "Sources" / "WebUI" / "pictures"
 
 
 def take(page, name):

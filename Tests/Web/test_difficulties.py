@@ -45,7 +45,7 @@ def test_a_tab_keeps_the_lists_that_arrive_after_a_failed_first_read(browser):
     page = browser.new_page()
     page.route("**/*", lambda route: route.abort())
     page.route("https://pool.invalid/", lambda route: route.fulfill(content_type="text/html", body=""))
-    page.route("**/*.js", lambda route: route.fulfill(path=HERE / "../../Sources/Pages/base" / route.request.url.split("/")[-1]))
+    page.route("**/*.js", lambda route: route.fulfill(path=HERE / "../../Sources/WebUI/base" / route.request.url.split("/")[-1]))
     page.goto("https://pool.invalid/")
     received = page.evaluate(
         """async () => {
@@ -113,7 +113,7 @@ def test_advice_names_buttons_instead_of_commands(browser):
             "Check whether your request was carried out. If not, try again.",
     }
     # The served pages are packed into one file, so an empty page loads this module from its source.
-    source = (HERE / "../../Sources/Pages/base/sentences.js").read_text()
+    source = (HERE / "../../Sources/WebUI/base/sentences.js").read_text()
     page = browser.new_page()
     shown = page.evaluate(
         """async ([source, texts]) => {

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 def test_the_slider_shows_the_machines_of_each_moment(tab, pool):
     screen = tab()
     page = screen.open("vms")
-    index = lambda: page.request.get(f"{pool.address}v1/pool").json()["answer"]["index"]
+    index = lambda: page.request.get(f"{pool.address}v1/pool").json()["meta"]["index"]
     before = index()
     pool.run("vm", "create", "moment-a", "--memory", "64M")
     created = index()
@@ -90,7 +90,7 @@ def test_the_slider_opens_at_the_present_moment_before_the_server_answers(tab, p
     page.get_by_role("link", name="Machines", exact=True).click()
     page.get_by_placeholder("Name, group or owner").fill("slider")
     pool.run("vm", "create", "slider-late", "--memory", "64M")
-    created = page.request.get(f"{pool.address}v1/pool").json()["answer"]["index"]
+    created = page.request.get(f"{pool.address}v1/pool").json()["meta"]["index"]
     eventually(lambda: int(page.get_by_label("Entry of the log").get_attribute("max")) >= created)
     expect(page.locator(".rows-body .cell-name")).to_have_text([])
 
@@ -126,7 +126,7 @@ def test_storage_tasks_and_people_have_earlier_moments_too(tab, pool):
     pool.run("group", "create", "moment-group")
     screen = tab()
     page = screen.open("vms")
-    then = page.request.get(f"{pool.address}v1/pool").json()["answer"]["index"]
+    then = page.request.get(f"{pool.address}v1/pool").json()["meta"]["index"]
     pool.run("group", "rm", "moment-group")
     pool.run("disk", "rm", "moment-disk")
     screen.open(f"vms?at={then}")

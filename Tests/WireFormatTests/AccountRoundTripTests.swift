@@ -53,7 +53,7 @@ struct AccountRoundTripTests {
     }
 
     @Test("a snapshot with accounts, groups, owners and events")
-    func roundTripsSnapshot() throws {
+    func roundTripsStateSnapshot() throws {
         var state = try WireRoundTripTests.busyState()
         let admin = Principal.operator(name: "admin", account: AccountID(2), token: nil)
         func apply(_ command: PoolCommand) throws {
@@ -70,7 +70,7 @@ struct AccountRoundTripTests {
         let machine = try #require(state.machinesInOrder.first)
         try apply(.machine(.numbered(machine.id), .assign(owner: .named("anna"), group: .named(shop))))
 
-        let restored = try WireSnapshotCoding().decode(WireSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
 
         #expect(restored.accounts == state.accounts && restored.groups == state.groups)
         #expect(restored.machines == state.machines && restored.events.events == state.events.events)

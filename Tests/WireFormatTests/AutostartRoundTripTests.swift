@@ -30,7 +30,7 @@ struct AutostartRoundTripTests {
                 return #expect(Bool(false), "\(command) was refused")
             }
         }
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 

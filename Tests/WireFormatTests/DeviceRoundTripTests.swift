@@ -17,7 +17,7 @@ struct DeviceRoundTripTests {
         let change = DeviceChange(
             sample.operation, basis: PoolState.digest(ofConfiguration: machine.configuration), configuration: sample.configuration,
             interfaces: machine.requirements.interfaces, disks: machine.requirements.disks + [MachineDisk("/OVS/b", .sharedWrite)])
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
         func apply(_ command: PoolCommand, _ principal: Principal) throws -> PoolState {
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             guard case .done = state.apply(entry, at: state.appliedIndex.next).outcome else { throw NotDone() }

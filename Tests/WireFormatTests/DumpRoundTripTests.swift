@@ -4,7 +4,7 @@ import Testing
 
 @testable import WireFormat
 
-@Suite("Core dumps and images in a snapshot") struct DumpRoundTripTests {
+@Suite("Core dumps and saved states in a snapshot") struct DumpRoundTripTests {
     @Test(
         "the result of a core dump is kept in a snapshot",
         arguments: [MachineDump.made(path: "/var/lib/xen/dump/web01.core"), .failed(cause: "The disk is full.")])
@@ -19,7 +19,7 @@ import Testing
                 command: command, principal: .server(placement.server), proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             #expect(state.apply(entry, at: state.appliedIndex.next).outcome == .done(.none))
         }
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
@@ -27,12 +27,12 @@ import Testing
         #expect(restored.digest == state.digest && coding.encode(restored) == coding.encode(state))
     }
 
-    @Test("an image is kept in a snapshot, with its machine and with the placement that made it")
-    func roundTripsImage() throws {
+    @Test("a saved state is kept in a snapshot, with its machine and with the placement that made it")
+    func roundTripsSavedState() throws {
         var state = try WireRoundTripTests.busyState()
         let machine = VirtualMachineID(1)
         let admin = Principal.operator(name: "admin", account: AccountID(2), token: nil)
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
         func word(_ observation: MachineObservation) throws -> (PoolCommand, Principal) {
             let placement = try #require(state.machines[machine]?.placement)
             return (
@@ -45,7 +45,7 @@ import Testing
                 command: command.0, principal: command.1, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             guard case .done = state.apply(entry, at: state.appliedIndex.next).outcome else { throw DumpMissing() }
             let restored = try coding.decode(coding.encode(state))
-            #expect(restored.machines[machine]?.image == state.machines[machine]?.image)
+            #expect(restored.machines[machine]?.savedState == state.machines[machine]?.savedState)
             #expect(restored.machines[machine]?.placement == state.machines[machine]?.placement)
             #expect(restored.digest == state.digest && restored.inconsistency == nil)
             return restored
@@ -57,10 +57,12 @@ import Testing
         _ = try apply(try word(.stopped(.requested, cause: "")))
         let taken = try apply((.resumeMachine(machine), admin))
 
-        let image = try #require(whole.machines[machine]?.image)
-        #expect(writing.machines[machine]?.placement?.order?.action == .suspend(image, isWhole: false))
-        #expect(whole.machines[machine]?.placement?.order?.action == .suspend(image, isWhole: true))
-        #expect(taken.machines[machine]?.placement?.domain == .notStarted(.image(image)) && taken.machines[machine]?.image == nil)
+        let savedState = try #require(whole.machines[machine]?.savedState)
+        #expect(writing.machines[machine]?.placement?.order?.action == .suspend(savedState, isWhole: false))
+        #expect(whole.machines[machine]?.placement?.order?.action == .suspend(savedState, isWhole: true))
+        #expect(
+            taken.machines[machine]?.placement?.domain == .notStarted(.savedState(savedState)) && taken.machines[machine]?.savedState == nil
+        )
     }
 
     @Test("a migration and its leftover are kept in a snapshot")
@@ -72,14 +74,14 @@ import Testing
         let target = try #require(parts.servers.last?.id)
         let migration = MachineMigration(
             target: target, session: SessionNumber(4), epoch: PlacementEpoch(9), isLive: true, bandwidth: 50)
-        parts.machines[position].placement?.order = MachineOrder(.migrate(migration), task: TaskID(5))
+        parts.machines[position].placement?.order = PendingOperation(.migrate(migration), task: TaskID(5))
         parts.machines[position].leftovers = [
             MachineLeftover(server: target, epoch: PlacementEpoch(8), memory: Mebibytes(512)),
             MachineLeftover(server: target, epoch: PlacementEpoch(7), memory: Mebibytes(256)),
         ]
         state = try PoolState(restoring: parts)
 
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
         let restored = try coding.decode(coding.encode(state))
 
         #expect(restored.machines[machine] == state.machines[machine] && restored.digest == state.digest)

@@ -73,15 +73,15 @@ import WireFormat
     }
 
     @Test("a changed snapshot is refused, or still has the original state")
-    func snapshots() throws {
+    func stateSnapshots() throws {
         let state = try WireRoundTripTests.busyState()
-        let bytes = WireSnapshotCoding().encode(state)
+        let bytes = WireStateSnapshotCoding().encode(state)
         var random = Alterations()
         var refused = 0
 
         for _ in 0..<(1_500 * Alterations.factor) {
             do {
-                #expect(try WireSnapshotCoding().decode(random.altered(bytes)).digest == state.digest, "seed \(random.seed)")
+                #expect(try WireStateSnapshotCoding().decode(random.altered(bytes)).digest == state.digest, "seed \(random.seed)")
             } catch { refused += 1 }
         }
 

@@ -95,8 +95,8 @@ struct NewerBytesTests {
     }
 
     @Test("a snapshot with an unknown field or version is refused, and the error asks for a newer agent")
-    func refusesNewerSnapshot() throws {
-        let coding = WireSnapshotCoding()
+    func refusesNewerStateSnapshot() throws {
+        let coding = WireStateSnapshotCoding()
         let bytes = coding.encode(try WireRoundTripTests.busyState())
 
         do {

@@ -57,9 +57,9 @@ struct ProcessorRoundTripTests {
     }
 
     @Test("CPUs are kept in a snapshot, and the digest is the same")
-    func roundTripsSnapshot() throws {
+    func roundTripsStateSnapshot() throws {
         let state = try Self.state(Self.processor())
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
@@ -77,7 +77,7 @@ struct ProcessorRoundTripTests {
         var fast = state.parts
         fast.servers[0].facts?.slowWriteTime = nil
 
-        let restored = try WireSnapshotCoding().decode(WireSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
 
         #expect(restored.servers[ServerID(1)]?.facts?.slowWriteTime == .milliseconds(600))
         #expect(restored.digest == state.digest && state.digest != digest)
@@ -98,7 +98,7 @@ struct ProcessorRoundTripTests {
         var healthy = state.parts
         healthy.servers[0].facts?.failedChecks = .none
 
-        let restored = try WireSnapshotCoding().decode(WireSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
 
         #expect(restored.servers[ServerID(1)]?.facts?.failedChecks == failed && restored.digest == state.digest)
         #expect(try PoolState(restoring: healthy).digest != state.digest)

@@ -34,19 +34,19 @@ struct StorageRoundTripTests {
         }
         let (plain, device) = (try state(nil), try state("naa.600508b1001c"))
 
-        let restored = try WireSnapshotCoding().decode(WireSnapshotCoding().encode(device))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(device))
 
         #expect(restored.digest == device.digest && device.digest != plain.digest)
         #expect(restored.parts.servers.map(\.facts) == device.parts.servers.map(\.facts))
     }
 
     @Test("a snapshot with any repositories, volumes, templates and jobs", arguments: [1, 2, 3, UInt64.random(in: .min ... .max)])
-    func roundTripsSnapshot(seed: UInt64) throws {
+    func roundTripsStateSnapshot(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         var parts = try WireRoundTripTests.busyState().parts
         parts.storage = try Self.storage(&random)
         let state = try PoolState(restoring: parts)
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 

@@ -89,9 +89,9 @@ struct WireRoundTripTests {
     }
 
     @Test("a state rebuilt from its snapshot has the same digest and the same parts")
-    func roundTripsSnapshot() throws {
+    func roundTripsStateSnapshot() throws {
         let state = try Self.busyState()
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
@@ -103,7 +103,7 @@ struct WireRoundTripTests {
     @Test("rules are kept in a snapshot, with the result of their creation")
     func roundTripsRules() throws {
         let state = try Self.ruledState()
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
@@ -116,24 +116,24 @@ struct WireRoundTripTests {
     func roundTripsChangedRules() throws {
         let state = try Self.changedRulesState()
 
-        let restored = try WireSnapshotCoding().decode(WireSnapshotCoding().encode(state))
+        let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
 
         #expect(restored.rules == state.rules)
         #expect(restored.rules.values.filter { $0.changedAt == state.appliedIndex }.map(\.definition.name.text) == ["pair"])
     }
 
     @Test("unmanaged domains are kept in a snapshot; a snapshot with contradictory ones is refused")
-    func roundTripsStrays() throws {
-        let state = try Self.strayState()
-        let coding = WireSnapshotCoding()
-        let seen = try #require(state.servers[ServerID(1)]?.strays)
+    func roundTripsUnmanagedDomains() throws {
+        let state = try Self.unmanagedDomainState()
+        let coding = WireStateSnapshotCoding()
+        let seen = try #require(state.servers[ServerID(1)]?.unmanagedDomains)
         var parts = state.parts
-        parts.servers[0].strays.append(StrayDomain(machine: VirtualMachineID(99), domain: 1))
+        parts.servers[0].unmanagedDomains.append(UnmanagedDomain(machine: VirtualMachineID(99), domain: 1))
 
         let restored = try coding.decode(coding.encode(state))
 
         #expect(!seen.isEmpty)
-        #expect(restored.servers[ServerID(1)]?.strays == seen)
+        #expect(restored.servers[ServerID(1)]?.unmanagedDomains == seen)
         #expect(coding.encode(restored) == coding.encode(state))
         #expect(throws: PoolStateRestoringError.self) { try PoolState(restoring: parts) }
     }
@@ -141,7 +141,7 @@ struct WireRoundTripTests {
     @Test("the hardware of a server is kept in a snapshot")
     func roundTripsHardware() throws {
         let state = try Self.boundState()
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
@@ -160,7 +160,7 @@ struct WireRoundTripTests {
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             #expect(state.apply(entry, at: state.appliedIndex.next).outcome == .done(.none))
         }
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
@@ -172,31 +172,31 @@ struct WireRoundTripTests {
     @Test("changed settings are kept in a snapshot, with the index of their change")
     func roundTripsSettings() throws {
         let state = try Self.changedSettingsState(released: ["/OVS/users"])
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
         #expect(restored.settings == state.settings && restored.settings.changedAt == state.appliedIndex)
-        #expect(restored.settings.voterReplacement == .seconds(3_600) && restored.settings.releasedPaths == ["/OVS/users"])
+        #expect(restored.settings.voterReplacement == .seconds(3_600) && restored.settings.allowedDiskPaths == ["/OVS/users"])
         #expect(coding.encode(restored) == coding.encode(state))
     }
 
     @Test("a different name in the configuration is kept in a snapshot")
     func roundTripsConfiguredName() throws {
-        let state = try Self.strayState(configuredName: "template")
-        let coding = WireSnapshotCoding()
+        let state = try Self.unmanagedDomainState(configuredName: "template")
+        let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
         #expect(restored.machines(configuredAs: "template").count == 1)
         #expect(restored.digest == state.digest && restored.inconsistency == nil)
-        #expect(restored.digest != (try Self.strayState()).digest)
+        #expect(restored.digest != (try Self.unmanagedDomainState()).digest)
     }
 
     @Test("a snapshot with any changed bit is refused, or still has the original state")
-    func refusesDamagedSnapshot() throws {
+    func refusesDamagedStateSnapshot() throws {
         let state = try Self.busyState()
-        let coding = WireSnapshotCoding()
+        let coding = WireStateSnapshotCoding()
         let bytes = coding.encode(state)
 
         for position in bytes.indices {
@@ -296,7 +296,7 @@ extension WireRoundTripTests {
         var state = try busyState()
         let change = PoolSettingsChange(
             overcommitRatio: 6, voterLimit: 3, voterReplacement: .seconds(3_600), sharedPaths: ["/dev/mapper/san"],
-            releasedPaths: released)
+            allowedDiskPaths: released)
         let admin = Principal.operator(name: "admin", account: AccountID(2), token: nil)
         let entry = PoolEntry(command: .changeSettings(change), principal: admin, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
         #expect(state.apply(entry, at: state.appliedIndex.next).outcome == .done(.none))
@@ -318,7 +318,7 @@ extension WireRoundTripTests {
 
 extension WireRoundTripTests {
     /// Returns the busy state with an unmanaged domain of a second machine.
-    static func strayState(configuredName: String? = nil) throws -> PoolState {
+    static func unmanagedDomainState(configuredName: String? = nil) throws -> PoolState {
         var state = try busyState()
         let admin = Principal.operator(name: "admin", account: AccountID(2), token: nil)
         let definition = MachineDefinition(
@@ -330,8 +330,8 @@ extension WireRoundTripTests {
         let commands: [(PoolCommand, Principal)] = [
             (.createMachine(definition), admin),
             (
-                .strays(
-                    server: server, session: session, [StrayDomain(machine: machine, domain: 9, epoch: PlacementEpoch(1))]),
+                .unmanagedDomains(
+                    server: server, session: session, [UnmanagedDomain(machine: machine, domain: 9, epoch: PlacementEpoch(1))]),
                 .server(server)
             ),
         ]
@@ -382,19 +382,19 @@ struct GoldenBytesTests {
     }
 
     @Test("the bytes of a snapshot in version 1 are unchanged")
-    func keepsSnapshotBytes() throws {
-        let bytes = WireSnapshotCoding().encode(try WireRoundTripTests.busyState())
+    func keepsStateSnapshotBytes() throws {
+        let bytes = WireStateSnapshotCoding().encode(try WireRoundTripTests.busyState())
 
-        let withRules = WireSnapshotCoding().encode(try WireRoundTripTests.ruledState())
+        let withRules = WireStateSnapshotCoding().encode(try WireRoundTripTests.ruledState())
 
-        let withStrays = WireSnapshotCoding().encode(try WireRoundTripTests.strayState())
+        let withUnmanagedDomains = WireStateSnapshotCoding().encode(try WireRoundTripTests.unmanagedDomainState())
 
-        let withChangedRules = WireSnapshotCoding().encode(try WireRoundTripTests.changedRulesState())
-        let withOtherName = WireSnapshotCoding().encode(try WireRoundTripTests.strayState(configuredName: "template"))
-        let withSettings = WireSnapshotCoding().encode(try WireRoundTripTests.changedSettingsState())
-        let withHardware = WireSnapshotCoding().encode(try WireRoundTripTests.boundState())
+        let withChangedRules = WireStateSnapshotCoding().encode(try WireRoundTripTests.changedRulesState())
+        let withOtherName = WireStateSnapshotCoding().encode(try WireRoundTripTests.unmanagedDomainState(configuredName: "template"))
+        let withSettings = WireStateSnapshotCoding().encode(try WireRoundTripTests.changedSettingsState())
+        let withHardware = WireStateSnapshotCoding().encode(try WireRoundTripTests.boundState())
 
-        let all = [bytes, withRules, withStrays, withChangedRules, withSettings, withOtherName, withHardware]
+        let all = [bytes, withRules, withUnmanagedDomains, withChangedRules, withSettings, withOtherName, withHardware]
         try Golden.compare(all.map(Golden.hexadecimal), with: "snapshot-1.txt")
     }
 }

@@ -16,7 +16,7 @@ enum WireSamples {
 
     static func newServer(_ name: String = "alpha", hardware: UniqueIdentifier? = nil) throws -> NewServer {
         NewServer(
-            name: try #require(ServerName(name)), peerAddress: "127.0.0.1:8899", queryAddress: "127.0.0.1:4443", roles: .all,
+            name: try #require(ServerName(name)), peerAddress: "127.0.0.1:8899", apiAddress: "127.0.0.1:4443", roles: .all,
             key: try digest(1), storage: uuid, hardware: hardware)
     }
 
@@ -93,9 +93,9 @@ enum WireSamples {
             .deleteTag(machine, key: tag),
             .createAccount(try account()),
             .revokeAccount(AccountID(2)),
-            .stopMachine(machine, force: false, patience: .seconds(60)),
+            .stopMachine(machine, force: false, timeout: .seconds(60)),
             .rebootMachine(machine, force: true),
-            .rebootMachine(machine, force: false, patience: .milliseconds(1_500)),
+            .rebootMachine(machine, force: false, timeout: .milliseconds(1_500)),
             .pauseMachine(machine),
             .unpauseMachine(machine),
             .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .ended(.rebootedItself, isTooSoon: true)),
@@ -151,10 +151,10 @@ enum WireSamples {
         TaskProgress(task: TaskID(.max), phase: .creating), TaskProgress(task: TaskID(9), phase: .retrying, permille: 0),
     ]
 
-    static let strays = [
-        StrayDomain(machine: VirtualMachineID(7), domain: 4),
-        StrayDomain(machine: VirtualMachineID(8), domain: .max, epoch: PlacementEpoch.none),
-        StrayDomain(machine: VirtualMachineID(9), domain: 5, epoch: PlacementEpoch(3)),
+    static let unmanagedDomains = [
+        UnmanagedDomain(machine: VirtualMachineID(7), domain: 4),
+        UnmanagedDomain(machine: VirtualMachineID(8), domain: .max, epoch: PlacementEpoch.none),
+        UnmanagedDomain(machine: VirtualMachineID(9), domain: 5, epoch: PlacementEpoch(3)),
     ]
 
     /// Kinds that were added later. They come at the end, because the lines above have fixed places.
@@ -163,11 +163,11 @@ enum WireSamples {
         let name = try #require(VirtualMachineName("web01"))
         let tag = TagSelector(key: try #require(TagKey("k/1")), value: "")
         return [
-            .strays(server: server, session: SessionNumber(5), strays),
+            .unmanagedDomains(server: server, session: SessionNumber(5), unmanagedDomains),
             .hello(
                 ServerHello(
                     server: server, session: SessionNumber(5), boot: uuid, run: uuid, storage: uuid, formatVersion: 1, agentVersion: "1.0",
-                    facts: facts, strays: strays)),
+                    facts: facts, unmanagedDomains: unmanagedDomains)),
             .changeRule(RuleID(12), RuleChange()),
             .changeRule(
                 RuleID(12),
@@ -197,8 +197,8 @@ enum WireSamples {
             .suspendMachine(VirtualMachineID(7)),
             .resumeMachine(VirtualMachineID(7)),
             .observed(VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), .suspended),
-            .imageRemoved(VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), failure: nil),
-            .imageRemoved(
+            .savedStateRemoved(VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), failure: nil),
+            .savedStateRemoved(
                 VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), failure: "It is read-only."),
             .openConsole(VirtualMachineID(7), epoch: PlacementEpoch(3), .text),
             .openConsole(VirtualMachineID(7), epoch: PlacementEpoch(3), .display),
@@ -206,15 +206,15 @@ enum WireSamples {
         ] + DeviceChangeKind.allCases.map { .changeDevice(VirtualMachineID(7), deviceChange($0)) } + [
             .observed(
                 VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), .deviceChanged(TaskID(12))),
-            .migrateMachine(VirtualMachineID(7), MigrationWish()),
-            .migrateMachine(VirtualMachineID(7), MigrationWish(target: server, bandwidth: 100)),
+            .migrateMachine(VirtualMachineID(7), MigrationRequest()),
+            .migrateMachine(VirtualMachineID(7), MigrationRequest(target: server, bandwidth: 100)),
             .migrationReported(
                 VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(3), .received),
             .migrationReported(
                 VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(3),
                 .failed(cause: "The connection broke.")),
             .leftoverGone(VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(3)),
-            .sessionBlocked(server: server, session: SessionNumber(5), obstacle: "A service is on. Switch it off."),
+            .sessionBlocked(server: server, session: SessionNumber(5), blockedReason: "A service is on. Switch it off."),
             .createAccount(
                 AccountDefinition(
                     name: "prometheus", role: .monitor, token: try digest(2), certificateKey: try digest(6), lifetimeMilliseconds: 60_000)),
@@ -244,7 +244,7 @@ enum WireSamples {
             .serverFacts(server: server, session: SessionNumber(5), slowFacts),
             .changeSettings(PoolSettingsChange(correctsTime: true)),
             .recoverPool(without: [ServerID(2), server]),
-            .changeSettings(PoolSettingsChange(releasedPaths: ["/OVS/users"], unreleasedPaths: ["/OVS/old"])),
+            .changeSettings(PoolSettingsChange(allowedDiskPaths: ["/OVS/users"], disallowedDiskPaths: ["/OVS/old"])),
             .createMachine(
                 MachineDefinition(
                     name: name, uuid: uuid, configuration: "name = 'web01'", requirements: requirements, preferredServers: [],
@@ -310,10 +310,10 @@ enum WireSamples {
             .append(previousIndex: .zero, previousTerm: .zero, entries: [], commit: .zero), .appendAccepted(matchIndex: index),
             .appendRefused(previousIndex: index, hintIndex: LogIndex(3), hintTerm: Term(1)), .heartbeat(commit: index, round: 17),
             .heartbeatAnswer(round: 17, lastIndex: LogIndex(18)), .entriesLost(matchIndex: LogIndex(19)),
-            .snapshotPart(
+            .stateSnapshotPart(
                 index: index, term: term, configuration: RaftConfiguration(voters: [ServerID(1)]), offset: 3, totalSize: 9,
                 data: [1, 2, 3]),
-            .snapshotAnswer(index: index, received: 6), .timeoutNow, .readIndexRequest(context: 5),
+            .stateSnapshotAnswer(index: index, received: 6), .timeoutNow, .readIndexRequest(context: 5),
             .readIndexAnswer(context: 5, index: index), .readIndexRefused(context: 5),
         ]
         return bodies.map { RaftMessage(term: Term(6), body: $0) }

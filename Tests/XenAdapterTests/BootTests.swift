@@ -36,7 +36,7 @@ struct BootTests {
     func namesPackage() throws {
         let error = #expect(throws: XenRefusal.self) { try GrubImage.require(GrubImage.pvh.rawValue) { _ in false } }
 
-        #expect(error?.cure.contains("apt-get install grub-xen-host") == true)
+        #expect(error?.remedy.contains("apt-get install grub-xen-host") == true)
         try GrubImage.require(GrubImage.pvh.rawValue) { _ in true }
         try GrubImage.require("/boot/vmlinuz") { _ in false }
     }

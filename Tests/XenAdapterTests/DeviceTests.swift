@@ -48,7 +48,7 @@ struct DeviceTests {
     func refuses() {
         for element in ["bridge=b1", "mac=x", "mac=00:16:3e:00:00:01\0"] {
             let refusal = #expect(throws: XenRefusal.self) { try InterfacePlan(element: element) }
-            #expect(refusal?.cure.hasSuffix(".") == true)
+            #expect(refusal?.remedy.hasSuffix(".") == true)
         }
         for element in ["/a.img,raw", "/a\0,raw,xvda,w"] {
             #expect(throws: XenRefusal.self) { try DiskPlan(element: element) }

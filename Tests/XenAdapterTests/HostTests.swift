@@ -112,7 +112,7 @@ struct HostTests {
         let error = #expect(throws: XenUnavailable.self) { try XenPresence.open(doors: ["/"], names: names) }
 
         #expect(error?.cause.hasPrefix("Xen's library libxenlight.so.0.0 cannot be opened: ") == true)
-        #expect(error?.cure.contains("libxenmisc\(XenLibraryNames.release)") == true)
+        #expect(error?.remedy.contains("libxenmisc\(XenLibraryNames.release)") == true)
     }
 
     @Test("a wrong library is rejected with the name of the missing function")

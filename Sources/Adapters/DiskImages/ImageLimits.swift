@@ -11,5 +11,5 @@ package struct ImageLimits: Hashable, Sendable {
     package init() {}
 
     /// The longest time without progress.
-    func patience(forDiskOf mebibytes: Int) -> Duration { pause + .seconds(mebibytes / 100 / max(1, slowestMebibytesPerSecond)) }
+    func timeout(forDiskOf mebibytes: Int) -> Duration { pause + .seconds(mebibytes / 100 / max(1, slowestMebibytesPerSecond)) }
 }

@@ -14,7 +14,7 @@ extension SQLitePoolStorage {
     /// - Throws: `.cannotOpen` if a database exists already. It is never replaced.
     package static func create(
         path: String, coding: any EntryCoding, initial: RaftStoredState, limits: StorageLimits = StorageLimits()
-    ) throws(StorageError) -> SQLitePoolStorage {
+    ) throws(LogStoreError) -> SQLitePoolStorage {
         let files = StorageFiles(path: path)
         try files.requireFolderPrivacy()
         guard try !files.exist() else {

@@ -6,9 +6,9 @@ extension SQLitePoolStorage: PastPort {
     package func pastBeginning(before index: LogIndex) async throws(PastError) -> PastBeginning {
         let (record, raw) = try await inTurn { connection throws(PastError) in try connection.pastBeginning(before: index) }
         let first = max(record.pastIndex, LogIndex(1))
-        guard let raw else { return PastBeginning(snapshot: nil, first: first) }
-        do throws(StorageError) {
-            return PastBeginning(snapshot: try raw.snapshot(coding: coding, path: path), first: first)
+        guard let raw else { return PastBeginning(stateSnapshot: nil, first: first) }
+        do throws(LogStoreError) {
+            return PastBeginning(stateSnapshot: try raw.stateSnapshot(coding: coding, path: path), first: first)
         } catch {
             throw .failed(error)
         }
@@ -16,7 +16,7 @@ extension SQLitePoolStorage: PastPort {
 
     package func pastEntries(after base: LogIndex, through last: LogIndex) async throws(PastError) -> [RaftEntry] {
         let piece = try await inTurn { connection throws(PastError) in try connection.pastPiece(after: base, through: last) }
-        do throws(StorageError) { return try decode(piece).get() } catch { throw .failed(error) }
+        do throws(LogStoreError) { return try decode(piece).get() } catch { throw .failed(error) }
     }
 
     /// Runs `body` on the writer's thread, between two transactions. An error in `body` does not end the storage.

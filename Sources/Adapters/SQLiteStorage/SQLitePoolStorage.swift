@@ -7,7 +7,7 @@ package import PoolModel
 package import RaftCore
 
 /// Raft's log, hard state and snapshot in one SQLite database. One thread writes them, and joins waiting writes in one transaction.
-package final class SQLitePoolStorage: StoragePort {
+package final class SQLitePoolStorage: LogStore {
     let path: String
     let coding: any EntryCoding
     private let files: StorageFiles
@@ -29,7 +29,7 @@ package final class SQLitePoolStorage: StoragePort {
     package init(
         path: String, coding: any EntryCoding, limits: StorageLimits = StorageLimits(),
         factory: any MetricsFactory = NOOPMetricsHandler.instance
-    ) throws(StorageError) {
+    ) throws(LogStoreError) {
         let files = StorageFiles(path: path)
         try files.requirePrivacy()
         try files.requireNoRefusal()
@@ -43,10 +43,10 @@ package final class SQLitePoolStorage: StoragePort {
     }
 
     /// Reads all stored data. First makes it durable again, because it may exist only in the page cache.
-    package func load(into reader: inout some StoredStateReader) throws(StorageError) {
-        let result = writer.sync { () -> Result<Void, StorageError> in
+    package func load(into reader: inout some StoredStateReader) throws(LogStoreError) {
+        let result = writer.sync { () -> Result<Void, LogStoreError> in
             if let failure = queue.withLockedValue({ $0.failure }) { return .failure(failure) }
-            do throws(StorageError) {
+            do throws(LogStoreError) {
                 try connection.makeDurable()
                 return .success(try connection.read(into: &reader))
             } catch {
@@ -59,11 +59,11 @@ package final class SQLitePoolStorage: StoragePort {
 
     /// Reads entries between two transactions, in pieces of at most 512 entries or about 1 MiB.
     package func read(
-        from first: LogIndex, through last: LogIndex, completion: @escaping @Sendable (Result<[RaftEntry], StorageError>) -> Void
+        from first: LogIndex, through last: LogIndex, completion: @escaping @Sendable (Result<[RaftEntry], LogStoreError>) -> Void
     ) {
         writer.async {
             if let failure = self.queue.withLockedValue({ $0.failure }) { return completion(.failure(failure)) }
-            let piece = Result { () throws(StorageError) in try self.connection.logPiece(from: first, through: last) }
+            let piece = Result { () throws(LogStoreError) in try self.connection.logPiece(from: first, through: last) }
             self.decoder.async {
                 let entries = piece.flatMap { self.decode($0.rows) }
                 // Nothing depends on the rows that a snapshot has replaced. If one is damaged, the follower gets the snapshot.
@@ -73,8 +73,8 @@ package final class SQLitePoolStorage: StoragePort {
         }
     }
 
-    func decode(_ rows: [StoredLog.Raw]) -> Result<[RaftEntry], StorageError> {
-        Result { () throws(StorageError) in
+    func decode(_ rows: [StoredLog.Raw]) -> Result<[RaftEntry], LogStoreError> {
+        Result { () throws(LogStoreError) in
             var entries: [RaftEntry] = []
             entries.reserveCapacity(rows.count)
             for row in rows { entries.append(try row.entry(coding: coding, path: path)) }
@@ -83,7 +83,7 @@ package final class SQLitePoolStorage: StoragePort {
     }
 
     /// Queues a write. The writer's thread calls `completion`, in the order of the writes.
-    package func write(_ write: RaftWrite, completion: @escaping @Sendable (StorageError?) -> Void) {
+    package func write(_ write: RaftWrite, completion: @escaping @Sendable (LogStoreError?) -> Void) {
         let mustWake = queue.withLockedValue { $0.add(write, completion) }
         if mustWake { writer.async { self.drain() } }
     }
@@ -102,8 +102,8 @@ package final class SQLitePoolStorage: StoragePort {
             while performNext() {}
             let failure = queue.withLockedValue { $0.failure }
             // After a failure, do not even try this. The disk may have lost pages that the kernel treats as written (hazard B17).
-            if failure == nil { attempt { () throws(StorageError) in try connection.makeDurable() } }
-            attempt { () throws(StorageError) in try connection.close() }
+            if failure == nil { attempt { () throws(LogStoreError) in try connection.makeDurable() } }
+            attempt { () throws(LogStoreError) in try connection.close() }
             fail(.cannotOpen(path: path, reason: "The agent is shutting down, and has already closed the database."))
         }
         // All reads are answered before this returns, because the event loops that receive the answers end next.
@@ -130,7 +130,7 @@ package final class SQLitePoolStorage: StoragePort {
 
     private func perform(_ batch: [WriteQueue.Item]) {
         if queue.withLockedValue({ $0.failure }) == nil {
-            attempt { () throws(StorageError) in
+            attempt { () throws(LogStoreError) in
                 if batch.contains(where: { $0.write == nil }) { throw .inputOutput(path: path, code: SQLITE_NOMEM) }
                 let writes = batch.compactMap(\.write)
                 let (start, bytes) = (ContinuousClock.now, connection.writeAheadLogBytes)
@@ -145,19 +145,19 @@ package final class SQLitePoolStorage: StoragePort {
     private func checkpoint(from bytes: Int) {
         let isDue = connection.writeAheadLogBytes >= bytes && queue.withLockedValue { $0.failure } == nil
         guard isDue else { return }
-        attempt { () throws(StorageError) in
+        attempt { () throws(LogStoreError) in
             try connection.checkpoint()
             counters.checkpointed()
         }
     }
 
     /// Runs `work`. An error ends the storage.
-    private func attempt(_ work: () throws(StorageError) -> Void) {
-        do throws(StorageError) { try work() } catch { fail(error) }
+    private func attempt(_ work: () throws(LogStoreError) -> Void) {
+        do throws(LogStoreError) { try work() } catch { fail(error) }
     }
 
     /// Stores the first failure. Later ones are ignored.
-    private func fail(_ error: StorageError) {
+    private func fail(_ error: LogStoreError) {
         let isFirst = queue.withLockedValue { queue in
             defer { queue.failure = queue.failure ?? error }
             return queue.failure == nil

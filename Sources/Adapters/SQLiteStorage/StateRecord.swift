@@ -8,14 +8,14 @@ internal import RaftCore
 struct StateRecord: Hashable {
     var hardState: RaftHardState
     /// The snapshot's index, or nil without a snapshot.
-    var snapshotIndex: LogIndex?
+    var stateSnapshotIndex: LogIndex?
     /// The index of the last entry. If the log is empty, this is the snapshot's index or 0.
     var lastIndex: LogIndex
     /// The start of the history. There is a snapshot at this index, or it is 0, and all entries from here to the current snapshot are
     /// stored. Without a history, this is the current snapshot's index or 0.
     var pastIndex: LogIndex
 
-    static let empty = StateRecord(hardState: .initial, snapshotIndex: nil, lastIndex: .zero, pastIndex: .zero)
+    static let empty = StateRecord(hardState: .initial, stateSnapshotIndex: nil, lastIndex: .zero, pastIndex: .zero)
 
     private static let row = "state[1]"
 
@@ -26,13 +26,13 @@ struct StateRecord: Hashable {
         guard try row.next(), let term = row.number(0), let lastIndex = row.number(3), let pastIndex = row.number(4),
             let checksum = row.number(5)
         else {
-            throw StorageError.damaged(path: path, row: Self.row)
+            throw LogStoreError.damaged(path: path, row: Self.row)
         }
         let vote = row.number(1)
         let record = StateRecord(
             hardState: RaftHardState(term: Term(term), votedFor: vote.flatMap { $0 == 0 ? nil : ServerID($0) }),
-            snapshotIndex: row.number(2).map { LogIndex($0) }, lastIndex: LogIndex(lastIndex), pastIndex: LogIndex(pastIndex))
-        guard record.checksum == Int64(bitPattern: checksum) else { throw StorageError.damaged(path: path, row: Self.row) }
+            stateSnapshotIndex: row.number(2).map { LogIndex($0) }, lastIndex: LogIndex(lastIndex), pastIndex: LogIndex(pastIndex))
+        guard record.checksum == Int64(bitPattern: checksum) else { throw LogStoreError.damaged(path: path, row: Self.row) }
         return record
     }
 
@@ -43,13 +43,13 @@ struct StateRecord: Hashable {
             VALUES (1, ?, ?, ?, ?, ?, ?)
             """)
         try replace.run(
-            SQLiteValue(hardState.term.number), SQLiteValue(hardState.votedFor?.number), SQLiteValue(snapshotIndex?.number),
+            SQLiteValue(hardState.term.number), SQLiteValue(hardState.votedFor?.number), SQLiteValue(stateSnapshotIndex?.number),
             SQLiteValue(lastIndex.number), SQLiteValue(pastIndex.number), .integer(checksum))
     }
 
     /// Returns the newest stored snapshot at or before `index`, or 0 for the start of the log. Nil if the history begins later.
     func pastBase(of index: LogIndex) -> LogIndex? {
-        if let snapshotIndex, index >= snapshotIndex { return snapshotIndex }
+        if let stateSnapshotIndex, index >= stateSnapshotIndex { return stateSnapshotIndex }
         return index >= pastIndex ? pastIndex : nil
     }
 
@@ -58,7 +58,7 @@ struct StateRecord: Hashable {
         checksum.add(hardState.term.number)
         // No server has the number 0. The index is increased by 1, so that "no snapshot" differs from a snapshot at 0.
         checksum.add(hardState.votedFor?.number ?? 0)
-        checksum.add(snapshotIndex.map { $0.number &+ 1 } ?? 0)
+        checksum.add(stateSnapshotIndex.map { $0.number &+ 1 } ?? 0)
         checksum.add(lastIndex.number)
         checksum.add(pastIndex.number)
         return checksum.value

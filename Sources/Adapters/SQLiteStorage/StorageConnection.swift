@@ -20,10 +20,10 @@ final class StorageConnection: Sendable {
     /// Opens the database and locks it.
     ///
     /// - Parameter isNew: whether `files` is an empty file that needs its tables.
-    init(_ files: StorageFiles, coding: any EntryCoding, isNew: Bool) throws(StorageError) {
+    init(_ files: StorageFiles, coding: any EntryCoding, isNew: Bool) throws(LogStoreError) {
         self.files = files
         self.coding = coding
-        database = try StorageError.translating(path: files.path, row: "header") {
+        database = try LogStoreError.translating(path: files.path, row: "header") {
             let database = try SQLiteDatabase(path: files.path)
             try Self.prepare(database, files, isNew: isNew)
             return database
@@ -48,7 +48,7 @@ final class StorageConnection: Sendable {
         try database.execute("PRAGMA synchronous = FULL")
         let level = try database.texts("PRAGMA synchronous")
         guard journal == ["wal"], level == ["2"] else {
-            throw StorageError.cannotOpen(
+            throw LogStoreError.cannotOpen(
                 path: files.path, reason: "SQLite cannot use a write-ahead log on this file system. Use a local disk.")
         }
         if isNew { try StorageSchema.create(in: database) } else { try StorageSchema.bringUpToDate(database, path: files.path) }
@@ -58,13 +58,13 @@ final class StorageConnection: Sendable {
     var writeAheadLogBytes: Int { frames.count * 4_096 }
 
     /// Stores the first state of a new database.
-    func initialize(with state: RaftStoredState) throws(StorageError) {
-        let write = RaftWrite(sequence: 1, hardState: state.hardState, snapshot: state.snapshot, entries: state.entries)
+    func initialize(with state: RaftStoredState) throws(LogStoreError) {
+        let write = RaftWrite(sequence: 1, hardState: state.hardState, stateSnapshot: state.stateSnapshot, entries: state.entries)
         _ = try transaction([write]) { _ in .empty }
     }
 
     /// Performs `writes` in one transaction. All of them are durable when this returns.
-    func commit(_ writes: [RaftWrite]) throws(StorageError) {
+    func commit(_ writes: [RaftWrite]) throws(LogStoreError) {
         let path = files.path
         let known = latestRecord.withLock { record in
             defer { record = nil }
@@ -76,8 +76,8 @@ final class StorageConnection: Sendable {
 
     private func transaction(
         _ writes: [RaftWrite], from record: (SQLiteDatabase) throws -> StateRecord
-    ) throws(StorageError) -> StateRecord {
-        try StorageError.translating(path: files.path, row: "log") {
+    ) throws(LogStoreError) -> StateRecord {
+        try LogStoreError.translating(path: files.path, row: "log") {
             var finished = StateRecord.empty
             try database.inTransaction {
                 var transaction = StorageTransaction(database, record: try record(database), coding: coding)
@@ -90,45 +90,45 @@ final class StorageConnection: Sendable {
     }
 
     /// Copies the write-ahead log into the database file and syncs it. The next write then reuses the file of the log from its start.
-    func checkpoint() throws(StorageError) { try checkpoint(isTruncating: false) }
+    func checkpoint() throws(LogStoreError) { try checkpoint(isTruncating: false) }
 
     /// Makes all readable data durable, even if an earlier run did not finish that.
-    func makeDurable() throws(StorageError) {
+    func makeDurable() throws(LogStoreError) {
         try checkpoint(isTruncating: true)
-        try StorageError.translating(path: files.path, row: "header") { try database.check(ovm_sync_database_file(database.handle)) }
+        try LogStoreError.translating(path: files.path, row: "header") { try database.check(ovm_sync_database_file(database.handle)) }
         try files.syncFolder()
     }
 
-    private func checkpoint(isTruncating: Bool) throws(StorageError) {
-        try StorageError.translating(path: files.path, row: "header") { try database.checkpoint(isTruncating: isTruncating) }
+    private func checkpoint(isTruncating: Bool) throws(LogStoreError) {
+        try LogStoreError.translating(path: files.path, row: "header") { try database.checkpoint(isTruncating: isTruncating) }
         frames.reset()
     }
 
     /// Reads and checks all data.
-    func read(into reader: inout some StoredStateReader) throws(StorageError) {
+    func read(into reader: inout some StoredStateReader) throws(LogStoreError) {
         let path = files.path
-        try StorageError.translating(path: path, row: "header") {
+        try LogStoreError.translating(path: path, row: "header") {
             guard try database.texts("PRAGMA quick_check(1)") == ["ok"] else {
-                throw StorageError.damaged(path: path, row: "quick_check")
+                throw LogStoreError.damaged(path: path, row: "quick_check")
             }
             let record = try StateRecord.fetch(from: database, path: path)
-            let snapshot = try StoredSnapshot.fetch(from: database, record: record, coding: coding, path: path)
-            reader.begin(record.hardState, snapshot)
+            let stateSnapshot = try StoredStateSnapshot.fetch(from: database, record: record, coding: coding, path: path)
+            reader.begin(record.hardState, stateSnapshot)
             try StoredLog.fetch(
-                from: database, record: record, snapshotTerm: snapshot?.term ?? .zero, coding: coding, path: path, into: &reader)
+                from: database, record: record, stateSnapshotTerm: stateSnapshot?.term ?? .zero, coding: coding, path: path, into: &reader)
         }
     }
 
     /// Returns the rows of the entries from `first` on, up to `last`, in one piece.
     ///
     /// - Returns: the rows, or none if they were deleted; and whether a snapshot has replaced them.
-    func logPiece(from first: LogIndex, through last: LogIndex) throws(StorageError) -> (rows: [StoredLog.Raw], isReplaced: Bool) {
+    func logPiece(from first: LogIndex, through last: LogIndex) throws(LogStoreError) -> (rows: [StoredLog.Raw], isReplaced: Bool) {
         let path = files.path
-        return try StorageError.translating(path: path, row: "log") {
+        return try LogStoreError.translating(path: path, row: "log") {
             let record = try StateRecord.fetch(from: database, path: path)
-            let snapshotIndex = record.snapshotIndex ?? .zero
-            let isReplaced = first <= snapshotIndex
-            let last = min(last, isReplaced ? snapshotIndex : record.lastIndex)
+            let stateSnapshotIndex = record.stateSnapshotIndex ?? .zero
+            let isReplaced = first <= stateSnapshotIndex
+            let last = min(last, isReplaced ? stateSnapshotIndex : record.lastIndex)
             guard first > .zero, first <= last else { return ([], isReplaced) }
             if isReplaced, try !StoredLog.holds(first, in: database) { return ([], isReplaced) }
             return (try StoredLog.piece(after: first.previous, through: last, from: database, path: path), isReplaced)
@@ -136,12 +136,12 @@ final class StorageConnection: Sendable {
     }
 
     /// Returns the start of a replay up to `index`. A nil row means the start of the log.
-    func pastBeginning(before index: LogIndex) throws(PastError) -> (StateRecord, StoredSnapshot.Raw?) {
+    func pastBeginning(before index: LogIndex) throws(PastError) -> (StateRecord, StoredStateSnapshot.Raw?) {
         try reading { record throws in
             let base = record.pastBase(of: index)
             guard let base, index >= LogIndex(1) else { throw PastError.notKept(first: max(record.pastIndex, LogIndex(1))) }
             guard base > .zero else { return (record, nil) }
-            return (record, try StoredSnapshot.fetch(at: base, from: database, path: files.path))
+            return (record, try StoredStateSnapshot.fetch(at: base, from: database, path: files.path))
         }
     }
 
@@ -158,8 +158,8 @@ final class StorageConnection: Sendable {
     private func reading<Value>(_ body: (StateRecord) throws -> Value) throws(PastError) -> Value {
         let path = files.path
         let result: Result<Value, PastError>
-        do throws(StorageError) {
-            result = try StorageError.translating(path: path, row: "log") {
+        do throws(LogStoreError) {
+            result = try LogStoreError.translating(path: path, row: "log") {
                 do {
                     return .success(try body(try StateRecord.fetch(from: database, path: path)))
                 } catch let error as PastError {
@@ -173,7 +173,7 @@ final class StorageConnection: Sendable {
     }
 
     /// Closes the files without writing anything.
-    func close() throws(StorageError) {
-        try StorageError.translating(path: files.path, row: "header") { try database.close() }
+    func close() throws(LogStoreError) {
+        try LogStoreError.translating(path: files.path, row: "header") { try database.close() }
     }
 }

@@ -14,20 +14,20 @@ struct StorageFiles {
     private var companions: [String] { [writeAheadLog, path + "-shm", path + "-journal"] }
 
     /// Refuses a folder or a file that other users can access.
-    func requirePrivacy() throws(StorageError) {
+    func requirePrivacy() throws(LogStoreError) {
         try requireFolderPrivacy()
-        guard try requirePrivacy(of: path, expected: S_IFREG, cure: "chmod 600") else {
+        guard try requirePrivacy(of: path, expected: S_IFREG, remedy: "chmod 600") else {
             throw failure(
                 """
                 The file does not exist. If the pool has other servers, remove this server from the pool, then join it again with a new \
                 data directory.
                 """)
         }
-        for companion in companions { _ = try requirePrivacy(of: companion, expected: S_IFREG, cure: "chmod 600") }
+        for companion in companions { _ = try requirePrivacy(of: companion, expected: S_IFREG, remedy: "chmod 600") }
     }
 
-    func requireFolderPrivacy() throws(StorageError) {
-        guard try requirePrivacy(of: folder, expected: S_IFDIR, cure: "chmod 700") else {
+    func requireFolderPrivacy() throws(LogStoreError) {
+        guard try requirePrivacy(of: folder, expected: S_IFDIR, remedy: "chmod 700") else {
             throw failure("The folder \(folder) does not exist.")
         }
     }
@@ -35,7 +35,7 @@ struct StorageFiles {
     /// Checks one file or folder.
     ///
     /// - Returns: whether `name` exists.
-    private func requirePrivacy(of name: String, expected: mode_t, cure: String) throws(StorageError) -> Bool {
+    private func requirePrivacy(of name: String, expected: mode_t, remedy: String) throws(LogStoreError) -> Bool {
         var status = stat()
         guard stat(name, &status) == 0 else {
             if errno == ENOENT { return false }
@@ -46,7 +46,7 @@ struct StorageFiles {
         }
         guard status.st_mode & 0o077 == 0 else {
             let mode = String(status.st_mode & 0o777, radix: 8)
-            throw failure("\(name) has mode \(mode), so other users can access it. Run `\(cure) \(name)`.")
+            throw failure("\(name) has mode \(mode), so other users can access it. Run `\(remedy) \(name)`.")
         }
         return true
     }
@@ -56,7 +56,7 @@ struct StorageFiles {
 
     /// Refuses a database if the disk refused to store it in an earlier run. Its content may then exist only in the page cache. The next
     /// sync would find nothing to write and report success (hazard B17).
-    func requireNoRefusal() throws(StorageError) {
+    func requireNoRefusal() throws(LogStoreError) {
         var status = stat()
         guard lstat(refusalMark, &status) == 0 else { return }
         throw .refusedBefore(path: path, mark: refusalMark)
@@ -73,7 +73,7 @@ struct StorageFiles {
     }
 
     /// Whether the database or one of its companion files exists.
-    func exist() throws(StorageError) -> Bool {
+    func exist() throws(LogStoreError) -> Bool {
         for name in [path] + companions {
             var status = stat()
             if lstat(name, &status) == 0 { return true }
@@ -83,19 +83,19 @@ struct StorageFiles {
     }
 
     /// Makes an empty database file with mode 0600. SQLite uses the same mode for its companion files.
-    func createEmpty() throws(StorageError) {
+    func createEmpty() throws(LogStoreError) {
         let descriptor = open(path, O_CREAT | O_EXCL | O_RDWR | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw systemFailure(path) }
         guard close(descriptor) == 0 else { throw systemFailure(path) }
     }
 
     /// Deletes the database and its companion files if they exist.
-    func remove() throws(StorageError) {
+    func remove() throws(LogStoreError) {
         for name in [path] + companions where unlink(name) != 0 && errno != ENOENT { throw systemFailure(name) }
     }
 
     /// Gives the closed and complete database its final name. Refuses to replace an existing one.
-    func publish(as final: StorageFiles) throws(StorageError) {
+    func publish(as final: StorageFiles) throws(LogStoreError) {
         // Use link(2), because rename(2) would replace an existing file.
         guard link(path, final.path) == 0 else { throw final.systemFailure(final.path) }
         try remove()
@@ -103,7 +103,7 @@ struct StorageFiles {
     }
 
     /// Syncs the folder. Otherwise a synced file may still lose its name (hazard B18).
-    func syncFolder() throws(StorageError) {
+    func syncFolder() throws(LogStoreError) {
         let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw systemFailure(folder) }
         let isSynced = fsync(descriptor) == 0
@@ -112,10 +112,10 @@ struct StorageFiles {
         guard isSynced else { throw .inputOutput(path: folder, code: code) }
     }
 
-    private func systemFailure(_ name: String) -> StorageError {
+    private func systemFailure(_ name: String) -> LogStoreError {
         let reason = String(cString: strerror(errno))
         return failure(name == path ? "The system reported: \(reason)." : "The system reported an error for \(name): \(reason).")
     }
 
-    private func failure(_ reason: String) -> StorageError { .cannotOpen(path: path, reason: reason) }
+    private func failure(_ reason: String) -> LogStoreError { .cannotOpen(path: path, reason: reason) }
 }

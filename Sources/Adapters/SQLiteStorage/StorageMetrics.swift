@@ -10,7 +10,7 @@ struct StorageMetrics: Sendable {
     private let group: Recorder
     private let entries: Counter
     private let bytes: Counter
-    private let snapshots: Counter
+    private let stateSnapshots: Counter
     private let checkpoints: Counter
 
     init(_ factory: any MetricsFactory) {
@@ -18,7 +18,7 @@ struct StorageMetrics: Sendable {
         group = Recorder(label: Self.groupFamily.name, factory: factory)
         entries = Counter(label: Self.entriesFamily.name, factory: factory)
         bytes = Counter(label: Self.bytesFamily.name, factory: factory)
-        snapshots = Counter(label: Self.snapshotsFamily.name, factory: factory)
+        stateSnapshots = Counter(label: Self.stateSnapshotsFamily.name, factory: factory)
         checkpoints = Counter(label: Self.checkpointsFamily.name, factory: factory)
     }
 
@@ -28,14 +28,14 @@ struct StorageMetrics: Sendable {
         group.record(writes.count)
         entries.increment(by: writes.reduce(0) { $0 + $1.entries.count })
         bytes.increment(by: logBytes)
-        snapshots.increment(by: writes.count { $0.snapshot != nil })
+        stateSnapshots.increment(by: writes.count { $0.stateSnapshot != nil })
     }
 
     func checkpointed() { checkpoints.increment() }
 
     // MARK: Names
 
-    static let counted = [transactionFamily, groupFamily, entriesFamily, bytesFamily, snapshotsFamily, checkpointsFamily]
+    static let counted = [transactionFamily, groupFamily, entriesFamily, bytesFamily, stateSnapshotsFamily, checkpointsFamily]
 
     private static let transactionFamily = MetricFamily(
         "ovm_storage_transaction_seconds", .histogram(bounds: MetricFamily.secondBounds),
@@ -45,7 +45,7 @@ struct StorageMetrics: Sendable {
     private static let entriesFamily = MetricFamily("ovm_storage_entries_written_total", .counter, "Log entries written to disk")
     private static let bytesFamily = MetricFamily(
         "ovm_storage_written_bytes_total", .counter, "Bytes written to the write-ahead log")
-    private static let snapshotsFamily = MetricFamily("ovm_storage_snapshots_total", .counter, "Snapshots written to disk")
+    private static let stateSnapshotsFamily = MetricFamily("ovm_storage_state_snapshots_total", .counter, "Snapshots written to disk")
     private static let checkpointsFamily = MetricFamily(
         "ovm_storage_checkpoints_total", .counter, "Checkpoints: copies of the write-ahead log into the database")
     static let databaseSize = MetricFamily("ovm_storage_database_bytes", .gauge, "Size of the pool database")

@@ -28,8 +28,8 @@ enum StorageSchema {
     static func bringUpToDate(_ database: SQLiteDatabase, path: String) throws {
         let found = try number("user_version", of: database)
         let mark = try number("application_id", of: database)
-        guard mark == applicationID, found > 0 else { throw StorageError.damaged(path: path, row: "header") }
-        guard found <= version else { throw StorageError.schemaTooNew(found: found, supported: version) }
+        guard mark == applicationID, found > 0 else { throw LogStoreError.damaged(path: path, row: "header") }
+        guard found <= version else { throw LogStoreError.schemaTooNew(found: found, supported: version) }
         try migrate(database, from: found)
     }
 

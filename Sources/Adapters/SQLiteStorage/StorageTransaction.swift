@@ -20,7 +20,9 @@ struct StorageTransaction {
     /// - Precondition: the entries continue the log, and a snapshot is not older than the stored one.
     mutating func perform(_ write: RaftWrite) throws {
         if let hardState = write.hardState { record.hardState = hardState }
-        if let snapshot = write.snapshot { try replace(with: snapshot, andLog: write.snapshotReplacesLog, keptAfter: write.keptAfter) }
+        if let stateSnapshot = write.stateSnapshot {
+            try replace(with: stateSnapshot, andLog: write.stateSnapshotReplacesLog, keptAfter: write.keptAfter)
+        }
         if let first = write.truncateFrom { try truncate(from: first) }
         for entry in write.entries { try append(entry) }
     }
@@ -30,29 +32,29 @@ struct StorageTransaction {
 
     /// Stores a snapshot, which replaces all entries up to its index. The former snapshot and the entries between the two stay as the
     /// history. This is possible only if the log connects them. Older rows are deleted, except those that Raft still needs.
-    private mutating func replace(with snapshot: RaftSnapshot, andLog: Bool, keptAfter: LogIndex?) throws {
-        let stored = record.snapshotIndex ?? .zero
-        precondition(snapshot.index >= stored, "a snapshot at \(snapshot.index) would replace the one at \(stored)")
-        let isContinued = !andLog && snapshot.index <= record.lastIndex
-        if !isContinued { record.pastIndex = snapshot.index } else if snapshot.index > stored { record.pastIndex = stored }
-        let last = andLog ? max(record.lastIndex, snapshot.index) : min(record.pastIndex, keptAfter ?? record.pastIndex)
+    private mutating func replace(with stateSnapshot: StateSnapshot, andLog: Bool, keptAfter: LogIndex?) throws {
+        let stored = record.stateSnapshotIndex ?? .zero
+        precondition(stateSnapshot.index >= stored, "a snapshot at \(stateSnapshot.index) would replace the one at \(stored)")
+        let isContinued = !andLog && stateSnapshot.index <= record.lastIndex
+        if !isContinued { record.pastIndex = stateSnapshot.index } else if stateSnapshot.index > stored { record.pastIndex = stored }
+        let last = andLog ? max(record.lastIndex, stateSnapshot.index) : min(record.pastIndex, keptAfter ?? record.pastIndex)
         try database.statement("DELETE FROM log WHERE log_index <= ?").run(SQLiteValue(last.number))
-        try StoredSnapshot.remove(before: record.pastIndex, from: database)
-        try StoredSnapshot.store(snapshot, in: database, coding: coding)
-        record.snapshotIndex = snapshot.index
-        record.lastIndex = andLog ? snapshot.index : max(record.lastIndex, snapshot.index)
+        try StoredStateSnapshot.remove(before: record.pastIndex, from: database)
+        try StoredStateSnapshot.store(stateSnapshot, in: database, coding: coding)
+        record.stateSnapshotIndex = stateSnapshot.index
+        record.lastIndex = andLog ? stateSnapshot.index : max(record.lastIndex, stateSnapshot.index)
     }
 
     private mutating func truncate(from first: LogIndex) throws {
         // Entries up to the snapshot are committed and must stay. The history is not part of the log.
-        let first = max(first, (record.snapshotIndex ?? .zero).next)
+        let first = max(first, (record.stateSnapshotIndex ?? .zero).next)
         guard first <= record.lastIndex else { return }
         try database.statement("DELETE FROM log WHERE log_index >= ?").run(SQLiteValue(first.number))
         record.lastIndex = first.previous
     }
 
     private mutating func append(_ entry: RaftEntry) throws {
-        if let snapshotIndex = record.snapshotIndex, entry.index <= snapshotIndex { return }
+        if let stateSnapshotIndex = record.stateSnapshotIndex, entry.index <= stateSnapshotIndex { return }
         precondition(entry.index == record.lastIndex.next, "entry \(entry.index) does not follow \(record.lastIndex)")
         let bytes = coding.bytes(of: entry)
         let insertion = try database.statement("INSERT INTO log (log_index, term, bytes, checksum) VALUES (?, ?, ?, ?)")

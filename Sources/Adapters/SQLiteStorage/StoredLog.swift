@@ -25,7 +25,7 @@ enum StoredLog {
         /// Checks and decodes the row.
         ///
         /// - Throws: `.damaged` if the row differs from what was written. `.recordTooNew` if a newer agent wrote it.
-        func entry(coding: any EntryCoding, path: String) throws(StorageError) -> RaftEntry {
+        func entry(coding: any EntryCoding, path: String) throws(LogStoreError) -> RaftEntry {
             let row = StoredLog.row(index)
             guard StoredLog.checksum(index: index, term: term, bytes: bytes) == checksum else { throw .damaged(path: path, row: row) }
             do throws(EntryCodingError) {
@@ -54,18 +54,18 @@ enum StoredLog {
     /// - Throws: `.damaged` with the first row that is missing, out of order or changed (hazard B16). `.recordTooNew` with the first row
     ///   that a newer agent wrote.
     static func fetch(
-        from database: SQLiteDatabase, record: StateRecord, snapshotTerm: Term, coding: any EntryCoding, path: String,
+        from database: SQLiteDatabase, record: StateRecord, stateSnapshotTerm: Term, coding: any EntryCoding, path: String,
         into reader: inout some StoredStateReader
     ) throws {
-        let base = record.snapshotIndex ?? .zero
+        let base = record.stateSnapshotIndex ?? .zero
         var next = base.next
-        var term = snapshotTerm
+        var term = stateSnapshotTerm
         do {
             let rows = try rows(after: base, from: database)
             defer { rows.reset() }
             while try rows.next() {
                 guard let raw = Raw(rows), raw.index == next, raw.term >= term, raw.index <= record.lastIndex else {
-                    throw StorageError.damaged(path: path, row: Self.row(next))
+                    throw LogStoreError.damaged(path: path, row: Self.row(next))
                 }
                 let entry = try raw.entry(coding: coding, path: path)
                 reader.read(entry)
@@ -73,9 +73,9 @@ enum StoredLog {
                 next = next.next
             }
         } catch let error as SQLiteError {
-            throw StorageError(error, path: path, row: row(next))
+            throw LogStoreError(error, path: path, row: row(next))
         }
-        guard next == record.lastIndex.next else { throw StorageError.damaged(path: path, row: row(next)) }
+        guard next == record.lastIndex.next else { throw LogStoreError.damaged(path: path, row: row(next)) }
     }
 
     /// Whether the entry at `index` has a row.
@@ -96,13 +96,13 @@ enum StoredLog {
             while piece.count < PastLimits.entriesInPiece, bytes < PastLimits.bytesInPiece, base.advanced(by: piece.count) < last {
                 let next = base.advanced(by: piece.count + 1)
                 guard try rows.next(), let raw = Raw(rows), raw.index == next else {
-                    throw StorageError.damaged(path: path, row: Self.row(next))
+                    throw LogStoreError.damaged(path: path, row: Self.row(next))
                 }
                 piece.append(raw)
                 bytes += raw.bytes.count
             }
         } catch let error as SQLiteError {
-            throw StorageError(error, path: path, row: row(base.advanced(by: piece.count + 1)))
+            throw LogStoreError(error, path: path, row: row(base.advanced(by: piece.count + 1)))
         }
         return piece
     }

@@ -13,7 +13,7 @@ struct WriteAheadLogCheck {
     private static let frameHeaderBytes = 24
 
     /// Throws `.damaged` with the number of the first damaged frame, counted from 1.
-    static func refuseDamage(in files: StorageFiles) throws(StorageError) {
+    static func refuseDamage(in files: StorageFiles) throws(LogStoreError) {
         let name = files.writeAheadLog
         let descriptor = open(name, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
@@ -90,7 +90,7 @@ struct WriteAheadLogCheck {
     }
 
     /// Reads `count` bytes. Returns nil if fewer are left.
-    private static func bytes(_ count: Int, from descriptor: Int32, _ name: String) throws(StorageError) -> [UInt8]? {
+    private static func bytes(_ count: Int, from descriptor: Int32, _ name: String) throws(LogStoreError) -> [UInt8]? {
         var buffer = [UInt8](repeating: 0, count: count)
         var filled = 0
         while filled < count {

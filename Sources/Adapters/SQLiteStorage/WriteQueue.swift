@@ -7,11 +7,11 @@ struct WriteQueue: Sendable {
     struct Item: Sendable {
         /// Nil if the write arrived after a failure, or when the queue was full. It waits only for its error.
         let write: RaftWrite?
-        let completion: @Sendable (StorageError?) -> Void
+        let completion: @Sendable (LogStoreError?) -> Void
     }
 
     /// The reason why nothing is written any more, or nil.
-    var failure: StorageError?
+    var failure: LogStoreError?
     private let limit: Int
     private var items: [Item] = []
     private var isWriterAwake = false
@@ -21,7 +21,7 @@ struct WriteQueue: Sendable {
     /// Adds a write.
     ///
     /// - Returns: whether the caller must wake the writer.
-    mutating func add(_ write: RaftWrite, _ completion: @escaping @Sendable (StorageError?) -> Void) -> Bool {
+    mutating func add(_ write: RaftWrite, _ completion: @escaping @Sendable (LogStoreError?) -> Void) -> Bool {
         let isTaken = items.count < limit && failure == nil
         items.append(Item(write: isTaken ? write : nil, completion: completion))
         defer { isWriterAwake = true }

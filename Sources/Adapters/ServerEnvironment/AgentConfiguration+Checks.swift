@@ -26,10 +26,10 @@ extension AgentConfiguration {
         guard (1...Self.longestPoolName).contains(poolName.utf8.count) else {
             return "`poolName` must be 1 to \(Self.longestPoolName) bytes long"
         }
-        for (key, address) in [("peerAddress", peerAddress), ("queryAddress", queryAddress)] {
+        for (key, address) in [("peerAddress", peerAddress), ("apiAddress", apiAddress)] {
             guard Self.isPossible(address) else { return "`\(key)` must have the form HOST:PORT" }
         }
-        guard peerAddress != queryAddress else { return "`peerAddress` and `queryAddress` are the same" }
+        guard peerAddress != apiAddress else { return "`peerAddress` and `apiAddress` are the same" }
         guard roles.count <= 2, roles.allSatisfy({ ServerRoles(word: $0) != nil }) else {
             return "`roles` may only contain `vm` and `utility`"
         }

@@ -16,7 +16,7 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     /// `HOST:PORT` for the other agents. This agent listens there.
     package var peerAddress: String
     /// `HOST:PORT` of the query port.
-    package var queryAddress: String
+    package var apiAddress: String
     /// The roles of the server: `vm`, `utility`.
     package var roles: [String]
     package var hypervisor: HypervisorKind
@@ -26,8 +26,8 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var initialPeers: [Peer]
     /// The times of Raft in milliseconds. If absent, the defaults apply.
     package var timing: Timing?
-    /// Absolute paths of the folders with the images of virtual machines. If absent, ``StorageRootReading/standard`` applies. The simulated
-    /// hypervisor has its own folders.
+    /// Absolute paths of the folders with the disk images of virtual machines. If absent, ``StorageRootReading/standard`` applies. The
+    /// simulated hypervisor has its own folders.
     package var storageRoots: [String]?
     /// The long-term limit on requests of one account to the query port, per second, 1 to 1,000,000. If absent, it is 1,000.
     package var requestsPerSecond: Int?
@@ -70,7 +70,7 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package static let longestFile = 1024 * 1024
 
     package init(
-        pool: String, poolName: String, server: UInt64, name: String, peerAddress: String, queryAddress: String, roles: [String],
+        pool: String, poolName: String, server: UInt64, name: String, peerAddress: String, apiAddress: String, roles: [String],
         hypervisor: HypervisorKind, storage: String, initialPeers: [Peer], timing: Timing? = nil, storageRoots: [String]? = nil,
         requestsPerSecond: Int? = nil
     ) {
@@ -79,7 +79,7 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
         self.server = server
         self.name = name
         self.peerAddress = peerAddress
-        self.queryAddress = queryAddress
+        self.apiAddress = apiAddress
         self.roles = roles
         self.hypervisor = hypervisor
         self.storage = storage

@@ -58,14 +58,14 @@ extension CallThreads {
     ///   - patience: the timeout. Nil waits for ever.
     ///   - onSlow: called every `slowness` while the call runs, with the time since its start.
     package func run<Value: Sendable>(
-        patience: Duration?, slowness: Duration, onSlow: @escaping @Sendable (Duration) -> Void, _ work: @escaping @Sendable () -> Value
+        timeout: Duration?, slowness: Duration, onSlow: @escaping @Sendable (Duration) -> Void, _ work: @escaping @Sendable () -> Value
     ) async throws(CallEnd) -> Value {
         let outcome = CallOutcome<Value>()
         guard submit({ outcome.finish(.success(work())) }) else { throw .refused }
         let result = await withTaskCancellationHandler {
             await withTaskGroup(of: Void.self) { group in
                 // Both group tasks end with the result: it ends the wait, and the watch is then cancelled.
-                group.addTask { await Self.watch(outcome, patience: patience, slowness: slowness, onSlow: onSlow) }
+                group.addTask { await Self.watch(outcome, timeout: timeout, slowness: slowness, onSlow: onSlow) }
                 let result = await outcome.wait()
                 group.cancelAll()
                 return result
@@ -77,15 +77,15 @@ extension CallThreads {
     }
 
     private static func watch<Value>(
-        _ outcome: CallOutcome<Value>, patience: Duration?, slowness: Duration, onSlow: @escaping @Sendable (Duration) -> Void
+        _ outcome: CallOutcome<Value>, timeout: Duration?, slowness: Duration, onSlow: @escaping @Sendable (Duration) -> Void
     ) async {
         let begin = ContinuousClock.now
         while !Task.isCancelled {
             let passed = ContinuousClock.now - begin
-            let rest = patience.map { min($0 - passed, slowness) } ?? slowness
+            let rest = timeout.map { min($0 - passed, slowness) } ?? slowness
             do { try await Task.sleep(for: max(rest, .milliseconds(1))) } catch { return }
             let now = ContinuousClock.now - begin
-            if let patience, now >= patience {
+            if let timeout, now >= timeout {
                 outcome.finish(.failure(.timedOut))
                 return
             }

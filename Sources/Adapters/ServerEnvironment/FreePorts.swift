@@ -23,13 +23,13 @@ package enum FreePorts {
     }
 
     /// Whether the port is free on 127.0.0.1.
-    package static func isFree(_ port: Int) -> Bool { obstacle(host: "127.0.0.1", port: port) == nil }
+    package static func isFree(_ port: Int) -> Bool { blockedReason(host: "127.0.0.1", port: port) == nil }
 
     /// Tries to listen in the same way as an agent: on the first address of the host name.
     ///
     /// - Parameter host: a name, an IPv4 address or an IPv6 address.
     /// - Returns: the reason why listening is impossible now, or nil if it is possible.
-    package static func obstacle(host: String, port: Int) -> ListeningObstacle? {
+    package static func blockedReason(host: String, port: Int) -> ListeningBlockedReason? {
         var wanted = addrinfo()
         wanted.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var found: UnsafeMutablePointer<addrinfo>?
@@ -37,12 +37,12 @@ package enum FreePorts {
         defer { if found != nil { freeaddrinfo(found) } }
         guard code == 0, let first = found?.pointee else { return .unknownHost(reason: String(cString: gai_strerror(code))) }
         let descriptor = socket(first.ai_family, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { return ListeningObstacle(code: errno) }
+        guard descriptor >= 0 else { return ListeningBlockedReason(code: errno) }
         defer { close(descriptor) }
         var yes: Int32 = 1
         setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
         guard bind(descriptor, first.ai_addr, first.ai_addrlen) == 0, listen(descriptor, 1) == 0 else {
-            return ListeningObstacle(code: errno)
+            return ListeningBlockedReason(code: errno)
         }
         return nil
     }

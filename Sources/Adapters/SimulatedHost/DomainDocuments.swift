@@ -84,9 +84,9 @@ enum OperationDocument: Codable, Sendable {
     case changeDevice(domain: UInt32, DeviceDocument)
     case destroy(domain: UInt32)
     case dumpCore(domain: UInt32)
-    case suspend(domain: UInt32, to: ImageDocument)
+    case suspend(domain: UInt32, to: SavedStateDocument)
     case unsuspend(domain: UInt32)
-    case removeImage(ImageDocument)
+    case removeSavedState(SavedStateDocument)
     case send(domain: UInt32, TransferDocument)
     case receive(SpecificationDocument, TransferDocument)
 
@@ -102,9 +102,9 @@ enum OperationDocument: Codable, Sendable {
         case .changeDevice(let domain, let operation, _): self = .changeDevice(domain: domain, DeviceDocument(operation))
         case .destroy(let domain): self = .destroy(domain: domain)
         case .dumpCore(let domain): self = .dumpCore(domain: domain)
-        case .suspend(let domain, let image): self = .suspend(domain: domain, to: ImageDocument(image))
+        case .suspend(let domain, let savedState): self = .suspend(domain: domain, to: SavedStateDocument(savedState))
         case .unsuspend(let domain): self = .unsuspend(domain: domain)
-        case .removeImage(let image): self = .removeImage(ImageDocument(image))
+        case .removeSavedState(let savedState): self = .removeSavedState(SavedStateDocument(savedState))
         case .sendDomain(let domain, let transfer): self = .send(domain: domain, TransferDocument(transfer))
         case .receiveDomain(let specification, let transfer):
             self = .receive(SpecificationDocument(specification), TransferDocument(transfer))
@@ -126,9 +126,9 @@ enum OperationDocument: Codable, Sendable {
         case .changeDevice(let domain, let document): return .changeDevice(domain: domain, try document.operation())
         case .destroy(let domain): return .destroy(domain: domain)
         case .dumpCore(let domain): return .dumpCore(domain: domain)
-        case .suspend(let domain, let image): return .suspend(domain: domain, to: try image.image())
+        case .suspend(let domain, let savedState): return .suspend(domain: domain, to: try savedState.savedState())
         case .unsuspend(let domain): return .unsuspend(domain: domain)
-        case .removeImage(let image): return .removeImage(try image.image())
+        case .removeSavedState(let savedState): return .removeSavedState(try savedState.savedState())
         case .send(let domain, let transfer): return .sendDomain(domain: domain, try transfer.transfer())
         case .receive(let document, let transfer): return .receiveDomain(try document.specification(), try transfer.transfer())
         }
@@ -172,7 +172,7 @@ struct SpecificationDocument: Codable, Sendable {
     let diskPaths: [String]
     /// In MiB.
     let newImageSize: Int
-    let image: ImageDocument?
+    let savedState: SavedStateDocument?
     let devices: String?
 
     struct InterfaceDocument: Codable, Sendable {
@@ -193,7 +193,7 @@ struct SpecificationDocument: Codable, Sendable {
         interfaces = requirements.interfaces.map { InterfaceDocument(bridge: $0.bridge, kilobitsPerSecond: $0.rate.count) }
         diskPaths = requirements.diskPaths
         newImageSize = requirements.newImageSize.count
-        image = specification.image.map { ImageDocument($0) }
+        savedState = specification.savedState.map { SavedStateDocument($0) }
         devices = SimulatedHostModel.deviceText(of: specification)
     }
 
@@ -205,7 +205,7 @@ struct SpecificationDocument: Codable, Sendable {
         guard sizes.contains(memory), sizes.contains(maximumMemory), newImageSize >= 0, virtualCPUs >= 0,
             interfaces.allSatisfy({ $0.kilobitsPerSecond >= 0 })
         else {
-            throw DocumentFault("the domain's memory, image size, CPU count or network rate is invalid")
+            throw DocumentFault("the domain's memory, saved state size, CPU count or network rate is invalid")
         }
         let requirements = MachineRequirements(
             domainType: type, memory: Mebibytes(memory), virtualCPUs: virtualCPUs,
@@ -215,30 +215,30 @@ struct SpecificationDocument: Codable, Sendable {
             maximumVirtualCPUs: maximumVirtualCPUs)
         return DomainSpecification(
             ownership: try ownership.ownership(), name: name, uuid: uuid, configuration: devices ?? "", requirements: requirements,
-            image: try image?.image())
+            savedState: try savedState?.savedState())
     }
 }
 
-/// The image of a domain's memory in the protocol.
-struct ImageDocument: Codable, Sendable {
+/// The saved state of a domain's memory in the protocol.
+struct SavedStateDocument: Codable, Sendable {
     let root: String?
     let pool: String
     let stem: String
     let epoch: UInt64
 
-    init(_ image: DomainImage) {
-        root = image.root
-        pool = image.pool.description
-        stem = image.stem
-        epoch = image.epoch.number
+    init(_ savedState: SavedStateLocation) {
+        root = savedState.root
+        pool = savedState.pool.description
+        stem = savedState.stem
+        epoch = savedState.epoch.number
     }
 
-    func image() throws(DocumentFault) -> DomainImage {
-        guard let pool = UniqueIdentifier(pool) else { throw DocumentFault("the pool of an image is not a UUID") }
+    func savedState() throws(DocumentFault) -> SavedStateLocation {
+        guard let pool = UniqueIdentifier(pool) else { throw DocumentFault("the pool of a saved state is not a UUID") }
         let texts = [root ?? "/", stem]
         guard texts.allSatisfy({ (1...SimulatedHostLimits.nameBytes).contains($0.utf8.count) }), texts[0].hasPrefix("/"),
             !stem.contains("/"), !stem.hasPrefix("."), !texts[0].split(separator: "/").contains("..")
-        else { throw DocumentFault("the path of an image is invalid") }
-        return DomainImage(root: root, pool: pool, stem: stem, epoch: PlacementEpoch(epoch))
+        else { throw DocumentFault("the path of a saved state is invalid") }
+        return SavedStateLocation(root: root, pool: pool, stem: stem, epoch: PlacementEpoch(epoch))
     }
 }

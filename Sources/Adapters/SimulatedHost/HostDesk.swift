@@ -17,7 +17,7 @@ final class HostDesk {
     private var model: SimulatedHostModel
     private let hardware: UniqueIdentifier
     private let journal: HostJournal
-    private let images: HostImages
+    private let savedStates: HostSavedStates
     private let eventLoop: any EventLoop
     private let consoles: SimulatedConsoles
     private var connections: [ObjectIdentifier: HostConnection] = [:]
@@ -29,11 +29,13 @@ final class HostDesk {
     private var timer: Scheduled<Void>?
     private var hasEnded = false
 
-    init(model: SimulatedHostModel, hardware: UniqueIdentifier, journal: HostJournal, images: HostImages, eventLoop: any EventLoop) {
+    init(
+        model: SimulatedHostModel, hardware: UniqueIdentifier, journal: HostJournal, savedStates: HostSavedStates, eventLoop: any EventLoop
+    ) {
         self.model = model
         self.hardware = hardware
         self.journal = journal
-        self.images = images
+        self.savedStates = savedStates
         self.eventLoop = eventLoop
         consoles = SimulatedConsoles(eventLoop: eventLoop)
     }
@@ -131,7 +133,7 @@ final class HostDesk {
         let id = DomainOperationID(nextOperation)
         nextOperation += 1
         waiting[id] = (connection, request)
-        images.look(at: operation, &model)
+        savedStates.look(at: operation, &model)
         HostDisks.look(at: operation, &model)
         model.begin(operation, id: id, now: HostClock.now())
         settle(mayHaveChanged: true)
@@ -142,13 +144,13 @@ final class HostDesk {
     /// Updates the model to the current time and reports the changes: first to the journal, then to the waiting clients.
     func settle(mayHaveChanged: Bool = false) {
         guard failure == nil, !hasEnded else { return }
-        images.lookAtConsumed(&model)
+        savedStates.lookAtConsumed(&model)
         let changes = model.advance(to: HostClock.now())
         do throws(SimulatedHostError) {
             for case .event(let event) in changes {
                 try journal.append(event)
                 if case .dumped(let path) = event.kind { try DumpMarker.write(event, to: path) }
-                try images.carryOut(event)
+                try savedStates.carryOut(event)
                 consoles.note(event)
             }
         } catch {

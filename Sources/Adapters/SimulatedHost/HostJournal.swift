@@ -22,7 +22,7 @@ package struct HostJournalLine: Codable, Hashable, Sendable {
     package var epoch: UInt64?
     /// The reason of `ended`: `powerOff`, `reboot` or `crash`.
     package var end: String?
-    /// The file of `dumped` and of image events.
+    /// The file of `dumped` and of saved state events.
     package var path: String?
 
     init(_ event: SimulatedHostEvent, written: MonotonicInstant) {
@@ -61,9 +61,9 @@ extension SimulatedHostEventKind {
         case .paused: "paused"
         case .ended: "ended"
         case .dumped: "dumped"
-        case .imageWritten: "image-written"
-        case .imageConsumed: "image-consumed"
-        case .imageRemoved: "image-removed"
+        case .savedStateWritten: "image-written"
+        case .savedStateConsumed: "image-consumed"
+        case .savedStateRemoved: "image-removed"
         case .sent: "sent"
         case .received: "received"
         case .stopped: "stopped"

@@ -28,7 +28,7 @@ final class HypervisorLink {
         case closed
     }
 
-    private static let connectPatience = TimeAmount.seconds(2)
+    private static let connectTimeout = TimeAmount.seconds(2)
     private static let retryDelay = TimeAmount.milliseconds(200)
 
     private let path: String
@@ -95,7 +95,7 @@ final class HypervisorLink {
         }
         let link = NIOLoopBound(self, eventLoop: eventLoop)
         ClientBootstrap(group: eventLoop)
-            .connectTimeout(Self.connectPatience)
+            .connectTimeout(Self.connectTimeout)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(HypervisorReader(link: link.value))

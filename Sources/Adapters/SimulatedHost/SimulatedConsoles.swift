@@ -20,8 +20,8 @@ final class SimulatedConsoles {
     func note(_ event: SimulatedHostEvent) {
         guard let domain = event.domain else { return }
         switch event.kind {
-        case .booted, .dumped, .imageWritten, .imageRemoved, .sent: break
-        case .imageConsumed, .received: guests[domain.number]?.goOn()
+        case .booted, .dumped, .savedStateWritten, .savedStateRemoved, .sent: break
+        case .savedStateConsumed, .received: guests[domain.number]?.goOn()
         case .created:
             guests[domain.number] = SimulatedTerminal(name: domain.name, machine: domain.ownership?.machine, eventLoop: eventLoop)
         case .started: guests[domain.number]?.start()

@@ -17,9 +17,9 @@ struct SimulatedDomain: Hashable, Sendable {
     var devices: [String: String] = [:]
     /// The requested end of the guest, which the guest has not carried out yet.
     var endAsked: DomainEnd?
-    /// The path of an image. Until the domain runs, it is the image that the domain was built from. For a suspended domain, it is the image
-    /// that its memory is written to.
-    var image: String?
+    /// The path of a saved state. Until the domain runs, it is the saved state that the domain was built from. For a suspended domain, it
+    /// is the saved state that its memory is written to.
+    var savedState: String?
     /// Whether the domain is suspended because it was sent to another host.
     var isSent = false
     /// The path of the memory dump.

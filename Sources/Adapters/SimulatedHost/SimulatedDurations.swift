@@ -37,7 +37,7 @@ package struct SimulatedDurations: Hashable, Sendable, Codable {
     /// The time to pass a shutdown or reboot request to the guest. The guest then needs `guestShutdown`.
     package var shutdown: SimulatedSpan
     package var destroy: SimulatedSpan
-    /// The time to suspend a guest and write its image. Reading an image takes the same time, in addition to `create`.
+    /// The time to suspend a guest and write its saved state. Reading a saved state takes the same time, in addition to `create`.
     package var suspend = SimulatedSpan(.milliseconds(100), .milliseconds(500))
     /// The time to send 1 GiB of memory to another host. The receiver needs `create` after all data has arrived.
     package var sendGibibyte = SimulatedSpan(.milliseconds(400), .seconds(1))
@@ -76,7 +76,7 @@ package struct SimulatedDurations: Hashable, Sendable, Codable {
         case .dump: dump
         case .suspend: suspend
         case .unsuspend: unpause
-        case .removeImage: pause
+        case .removeSavedState: pause
         case .send: sendGibibyte
         case .receive: create
         }

@@ -17,7 +17,7 @@ package struct SimulatedHostEvent: Hashable, Sendable {
     /// The time of the event, on the clock of the model's caller.
     package let instant: MonotonicInstant
     package let boot: UniqueIdentifier
-    /// The domain, or nil for `booted` and for an image that is deleted without its domain.
+    /// The domain, or nil for `booted` and for a saved state that is deleted without its domain.
     package let domain: SimulatedDomainIdentity?
 }
 
@@ -36,11 +36,11 @@ package enum SimulatedHostEventKind: Hashable, Sendable {
     /// The memory of an ended domain was dumped to this file.
     case dumped(path: String)
     /// The memory of a suspended domain was written to this file completely.
-    case imageWritten(path: String)
-    /// This image was deleted because a domain that was built from it now runs.
-    case imageConsumed(path: String)
-    /// This image was deleted without being used.
-    case imageRemoved(path: String)
+    case savedStateWritten(path: String)
+    /// This saved state was deleted because a domain that was built from it now runs.
+    case savedStateConsumed(path: String)
+    /// This saved state was deleted without being used.
+    case savedStateRemoved(path: String)
     /// The complete domain was sent to another host. It is suspended here.
     case sent
     /// The domain that was just created came from another host.
@@ -53,7 +53,7 @@ extension SimulatedHostEventKind {
     /// The file of the event, or nil if it has none.
     var path: String? {
         switch self {
-        case .dumped(let path), .imageWritten(let path), .imageConsumed(let path), .imageRemoved(let path): path
+        case .dumped(let path), .savedStateWritten(let path), .savedStateConsumed(let path), .savedStateRemoved(let path): path
         case .booted, .created, .started, .paused, .ended, .sent, .received, .stopped: nil
         }
     }

@@ -107,7 +107,7 @@ extension SimulatedHostModel {
     /// Starts to receive a domain. From now on, it has its name and memory and shows as paused.
     mutating func beginReceiving(_ specification: DomainSpecification) throws(SimulatedRefusal) -> SimulatedEffect {
         try requireAcceptable(specification)
-        // Keep the images of the machine. Until the migration is decided, they may belong to the placement on the other server.
+        // Keep the saved states of the machine. Until the migration is decided, they may belong to the placement on the other server.
         let domain = addDomain(
             name: specification.name.text, uuid: specification.uuid, memory: specification.requirements.memory,
             virtualCPUs: specification.requirements.virtualCPUs, specification, state: .paused, isBuilding: true)

@@ -61,7 +61,7 @@ extension SimulatedHostModel {
         switch operation {
         case .createPaused(let specification):
             let domain = try beginBuilding(specification)
-            forgetImages(outdatedBy: specification, at: now)
+            forgetSavedStates(outdatedBy: specification, at: now)
             return .finishBuilding(domain: domain)
         case .unpause(let number):
             try requireUnpausable(number)
@@ -94,11 +94,11 @@ extension SimulatedHostModel {
         case .dumpCore(let number):
             _ = try requireDumpable(number)
             return .dump(domain: number)
-        case .suspend(let number, let image): return try beginSuspend(number, to: image.path(own: imageFolder), now: now)
+        case .suspend(let number, let savedState): return try beginSuspend(number, to: savedState.path(own: savedStateFolder), now: now)
         case .unsuspend(let number):
             try requireSuspended(number)
             return .unsuspend(domain: number)
-        case .removeImage(let image): return .removeImage(path: image.path(own: imageFolder))
+        case .removeSavedState(let savedState): return .removeSavedState(path: savedState.path(own: savedStateFolder))
         case .sendDomain(let number, let transfer): return try beginSend(number, transfer, now: now)
         case .receiveDomain(let specification, _): return try beginReceiving(specification)
         }
@@ -107,13 +107,13 @@ extension SimulatedHostModel {
     /// Starts to build a domain. From now on, it has its name and memory and shows as paused.
     private mutating func beginBuilding(_ specification: DomainSpecification) throws(SimulatedRefusal) -> UInt32 {
         try requireAcceptable(specification)
-        let image = specification.image?.path(own: imageFolder)
-        if let image, !images.contains(image) { throw .noSuchImage(image) }
+        let savedState = specification.savedState?.path(own: savedStateFolder)
+        if let savedState, !savedStates.contains(savedState) { throw .noSuchSavedState(savedState) }
         let domain = addDomain(
             name: specification.name.text, uuid: specification.uuid, memory: specification.requirements.memory,
             virtualCPUs: specification.requirements.virtualCPUs, specification,
             state: .paused, isBuilding: true)
-        domains[domain.number]?.image = image
+        domains[domain.number]?.savedState = savedState
         domains[domain.number]?.devices = Self.devices(of: specification)
         return domain.number
     }
@@ -159,7 +159,7 @@ extension SimulatedHostModel {
             case .finishBuilding(let number): try finishBuilding(number, at: instant)
             case .unpause(let number):
                 let domain = try requireUnpausable(number)
-                try consumeImage(of: domain, at: instant)
+                try consumeSavedState(of: domain, at: instant)
                 domains[number]?.state = .running
                 record(.started, domain.identity, at: instant)
                 if domain.endAsked != nil { scheduleGuestEnd(of: domain, from: instant) }
@@ -180,10 +180,10 @@ extension SimulatedHostModel {
                 guard let domain = domains.removeValue(forKey: number) else { break }
                 record(.stopped, domain.identity, at: instant)
             case .dump(let number): return .dumped(path: try dump(number, at: instant))
-            case .writeImage(let number): try finishImage(of: number, at: instant)
+            case .writeSavedState(let number): try finishSavedState(of: number, at: instant)
             case .unsuspend(let number): try unsuspend(number, at: instant)
-            case .removeImage(let path):
-                if images.remove(path) != nil { record(.imageRemoved(path: path), nil, at: instant) }
+            case .removeSavedState(let path):
+                if savedStates.remove(path) != nil { record(.savedStateRemoved(path: path), nil, at: instant) }
             case .finishSending(let number): try finishSend(of: number, id, at: instant)
             case .finishReceiving(let number): try finishReceiving(number, at: instant)
             }

@@ -27,7 +27,7 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
     case notEnded(UInt32)
     case notSuspended(UInt32)
     case suspendCutShort(UInt32)
-    case noSuchImage(String)
+    case noSuchSavedState(String)
     case anotherDomainCame
     case deviceTaken(String, UInt32)
     case noSuchDrive(String, UInt32)
@@ -59,8 +59,8 @@ enum SimulatedRefusal: Error, Hashable, Sendable {
         case .notSuspended(let number): "The guest (domain \(number)) is not in the suspended state."
         case .suspendCutShort(let number):
             "The agent exited before the guest's memory was saved. The guest (domain \(number)) continues to run."
-        case .noSuchImage(let path):
-            "The memory image \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."
+        case .noSuchSavedState(let path):
+            "The saved state \(path) is missing. Discard the suspended state with `ovm vm stop NAME --force`, then start the machine."
         case .anotherDomainCame: "The source server sent a different virtual machine than the target server expected."
         case .deviceTaken(let device, let number): "Domain \(number) already has a device named \(device)."
         case .noSuchDrive(let device, let number): "Domain \(number) has no drive \(device)."

@@ -12,10 +12,10 @@ package struct SimulatedHostModel: Sendable {
     package internal(set) var durations: SimulatedDurations
     /// The folder for memory dumps.
     let dumpFolder: String
-    /// The folder for images that are not on shared storage.
-    package let imageFolder: String
-    /// The images that this host can see. They survive a reboot.
-    package internal(set) var images: Set<String> = []
+    /// The folder for saved states that are not on shared storage.
+    package let savedStateFolder: String
+    /// The saved states that this host can see. They survive a reboot.
+    package internal(set) var savedStates: Set<String> = []
 
     /// The disks that exist as real files, wherever they are.
     var files: Set<String> = []
@@ -40,11 +40,11 @@ package struct SimulatedHostModel: Sendable {
     /// Creates a host that has just booted.
     package init(
         capacity: SimulatedCapacity, durations: SimulatedDurations = SimulatedDurations(), boot: UniqueIdentifier, seed: UInt64,
-        dumpFolder: String = "/dump", imageFolder: String = "/save", now: MonotonicInstant
+        dumpFolder: String = "/dump", savedStateFolder: String = "/save", now: MonotonicInstant
     ) {
         self.capacity = capacity
         self.dumpFolder = dumpFolder
-        self.imageFolder = imageFolder
+        self.savedStateFolder = savedStateFolder
         self.durations = durations
         self.boot = boot
         generator = SplitMix64(seed: seed)

@@ -31,7 +31,7 @@ package struct SimulatedHostServer: Sendable {
         let boot = UniqueIdentifier(randomHigh: random.next(), randomLow: random.next())
         let model = SimulatedHostModel(
             capacity: settings.capacity, durations: settings.durations, boot: boot, seed: random.next(), dumpFolder: folder.dumps,
-            imageFolder: folder.images, now: HostClock.now())
+            savedStateFolder: folder.savedStates, now: HostClock.now())
         let socket = try folder.listen()
         defer { folder.removeSocket() }
         try await serve(model, settings, journal, socket, boot: boot, onServing)
@@ -48,7 +48,8 @@ package struct SimulatedHostServer: Sendable {
             let (desk, channel) = try await loop.flatSubmit { () -> EventLoopFuture<(NIOLoopBound<HostDesk>, any Channel)> in
                 let desk = NIOLoopBound(
                     HostDesk(
-                        model: model, hardware: hardware, journal: journal, images: HostImages(folder, shared: settings.sharedFolder),
+                        model: model, hardware: hardware, journal: journal,
+                        savedStates: HostSavedStates(folder, shared: settings.sharedFolder),
                         eventLoop: loop), eventLoop: loop)
                 desk.value.settle()
                 return Self.bootstrap(desk, loop, socket).map { channel in

@@ -53,12 +53,12 @@ extension SimulatedHypervisor {
                 } catch {
                     failure = error
                     // The caller uses the domain after this function returns. So the host must have stopped the operation before.
-                    guard case .success = await ask(.cancelMove, on: link, within: patience) else { return .failed(cause: error.cause) }
+                    guard case .success = await ask(.cancelMove, on: link, within: timeout) else { return .failed(cause: error.cause) }
                     tickLater()
                 }
             case .tick:
                 // The first cancel request may have arrived before the operation itself, without effect. So repeat it.
-                guard case .success = await ask(.cancelMove, on: link, within: patience) else {
+                guard case .success = await ask(.cancelMove, on: link, within: timeout) else {
                     return .failed(cause: failure?.cause ?? LinkFailure.cancelled.operationCause)
                 }
                 tickLater()
@@ -117,10 +117,10 @@ extension SimulatedHypervisor {
             switch event {
             case .came(.success(let document)):
                 // If the document is wrong, the answer to the operation has the reason.
-                _ = await ask(.deliver(document), on: link, within: patience)
+                _ = await ask(.deliver(document), on: link, within: timeout)
             case .came(.failure(let error)):
                 failure = error
-                guard case .success = await ask(.cancelMove, on: link, within: patience) else { return .failed(cause: error.cause) }
+                guard case .success = await ask(.cancelMove, on: link, within: timeout) else { return .failed(cause: error.cause) }
                 cancelLater(error)
             case .told(.success(.performed(nil))): return failure.map { .failed(cause: $0.cause) } ?? .done
             case .told(.success(.performed(let cause?))):
@@ -145,9 +145,9 @@ extension SimulatedHypervisor {
     private func close(_ link: NIOLoopBoundBox<HypervisorLink>) { eventLoop.execute { link.value.close() } }
 
     private func ask(
-        _ call: HostCall, on link: NIOLoopBoundBox<HypervisorLink>, within patience: Duration? = nil
+        _ call: HostCall, on link: NIOLoopBoundBox<HypervisorLink>, within timeout: Duration? = nil
     ) async -> Result<HostReply, LinkFailure> {
-        do throws(LinkFailure) { return .success(try await ask(call, link, within: patience)) } catch { return .failure(error) }
+        do throws(LinkFailure) { return .success(try await ask(call, link, within: timeout)) } catch { return .failure(error) }
     }
 }
 

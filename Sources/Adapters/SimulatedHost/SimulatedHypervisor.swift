@@ -10,27 +10,27 @@ package final class SimulatedHypervisor: HypervisorPort {
     let socketPath: String
     private let link: NIOLoopBoundBox<HypervisorLink>
     /// The timeout for queries.
-    let patience: Duration
+    let timeout: Duration
 
     /// Creates a client without connecting it.
     ///
     /// - Parameter patience: the timeout for queries and control requests. Operations have no timeout.
-    package init(socketPath: String, eventLoop: (any EventLoop)? = nil, patience: Duration = .seconds(5)) {
+    package init(socketPath: String, eventLoop: (any EventLoop)? = nil, timeout: Duration = .seconds(5)) {
         let loop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
         self.eventLoop = loop
         self.socketPath = socketPath
-        self.patience = patience
+        self.timeout = timeout
         link = NIOLoopBoundBox.makeBoxSendingValue(HypervisorLink(path: socketPath, eventLoop: loop), eventLoop: loop)
     }
 
     deinit { close() }
 
-    /// Returns a connected client. It waits up to `patience` for a host that is still starting.
+    /// Returns a connected client. It waits up to `timeout` for a host that is still starting.
     package static func connect(
-        socketPath: String, eventLoop: (any EventLoop)? = nil, patience: Duration = .seconds(5)
+        socketPath: String, eventLoop: (any EventLoop)? = nil, timeout: Duration = .seconds(5)
     ) async throws(HypervisorError) -> SimulatedHypervisor {
-        let hypervisor = SimulatedHypervisor(socketPath: socketPath, eventLoop: eventLoop, patience: patience)
-        let deadline = ContinuousClock.now + patience
+        let hypervisor = SimulatedHypervisor(socketPath: socketPath, eventLoop: eventLoop, timeout: timeout)
+        let deadline = ContinuousClock.now + timeout
         while true {
             do throws(HypervisorError) {
                 _ = try await hypervisor.bootIdentifier()
@@ -77,7 +77,7 @@ package final class SimulatedHypervisor: HypervisorPort {
     }
 
     package func usage() async throws(HypervisorError) -> [DomainUsage] {
-        guard case .usage(let documents) = try await look(.usage, within: min(patience, Self.usagePatience)) else { throw Self.mismatch }
+        guard case .usage(let documents) = try await look(.usage, within: min(timeout, Self.usageTimeout)) else { throw Self.mismatch }
         guard documents.count <= SimulatedHostLimits.domains else { throw Self.tooManyDomains }
         do throws(DocumentFault) {
             var usage: [DomainUsage] = []
@@ -138,7 +138,7 @@ package final class SimulatedHypervisor: HypervisorPort {
     // MARK: Helpers
 
     /// The timeout for reading resource usage.
-    private static let usagePatience = Duration.seconds(2)
+    private static let usageTimeout = Duration.seconds(2)
     private static let mismatch = HypervisorError.invalidAnswer(reason: "it does not match the request")
     private static let tooManyDomains = HypervisorError.invalidAnswer(reason: "it lists an impossible number of domains")
 
@@ -146,26 +146,26 @@ package final class SimulatedHypervisor: HypervisorPort {
         text.utf8.count <= SimulatedHostLimits.causeBytes ? text : String(text.prefix(SimulatedHostLimits.causeBytes / 4)) + "..."
     }
 
-    func look(_ call: HostCall, within patience: Duration? = nil) async throws(HypervisorError) -> HostReply {
+    func look(_ call: HostCall, within timeout: Duration? = nil) async throws(HypervisorError) -> HostReply {
         do throws(LinkFailure) {
-            return try await ask(call, within: patience ?? self.patience)
+            return try await ask(call, within: timeout ?? self.timeout)
         } catch {
             throw error.hypervisorError
         }
     }
 
-    private func ask(_ call: HostCall, within patience: Duration?) async throws(LinkFailure) -> HostReply {
-        try await ask(call, link, within: patience)
+    private func ask(_ call: HostCall, within timeout: Duration?) async throws(LinkFailure) -> HostReply {
+        try await ask(call, link, within: timeout)
     }
 
     func ask(
-        _ call: HostCall, _ link: NIOLoopBoundBox<HypervisorLink>, within patience: Duration?
+        _ call: HostCall, _ link: NIOLoopBoundBox<HypervisorLink>, within timeout: Duration?
     ) async throws(LinkFailure) -> HostReply {
         let promise = eventLoop.makePromise(of: HostReply.self)
         eventLoop.execute { link.value.ask(call, promise) }
         // A promise keeps its first result, so a late timeout or cancellation has no effect.
-        let timer = patience.map { patience in
-            eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) { promise.fail(LinkFailure.timedOut) }
+        let timer = timeout.map { timeout in
+            eventLoop.scheduleTask(in: .nanoseconds(timeout.wholeNanoseconds)) { promise.fail(LinkFailure.timedOut) }
         }
         defer { timer?.cancel() }
         do {

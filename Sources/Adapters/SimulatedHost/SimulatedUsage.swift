@@ -17,7 +17,7 @@ struct SimulatedRun: Hashable, Sendable {
         case .paused, .ended, .stopped:
             former = length(at: instant)
             since = nil
-        case .booted, .created, .dumped, .imageWritten, .imageConsumed, .imageRemoved, .sent, .received: break
+        case .booted, .created, .dumped, .savedStateWritten, .savedStateConsumed, .savedStateRemoved, .sent, .received: break
         }
     }
 

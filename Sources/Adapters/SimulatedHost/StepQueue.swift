@@ -7,7 +7,7 @@ struct ScheduledStep: Sendable {
     let action: Action
 
     enum Action: Sendable {
-        /// The operation takes effect. Its answer follows after `answerDelay`. A fault may replace the result by `answer`.
+        /// The operation takes effect. Its answer follows after `answerDelay`. A fault may replace the result by `meta`.
         case effect(DomainOperationID, SimulatedEffect, answer: DomainOperationResult?, answerDelay: Duration)
         case answer(DomainOperationID, DomainOperationResult)
         /// The guest carries out a shutdown or reboot request.
@@ -25,9 +25,9 @@ enum SimulatedEffect: Sendable {
     case changeDevice(domain: UInt32, DeviceOperation)
     case remove(domain: UInt32)
     case dump(domain: UInt32)
-    case writeImage(domain: UInt32)
+    case writeSavedState(domain: UInt32)
     case unsuspend(domain: UInt32)
-    case removeImage(path: String)
+    case removeSavedState(path: String)
     case finishSending(domain: UInt32)
     case finishReceiving(domain: UInt32)
 }

@@ -48,7 +48,7 @@ struct StorageThreads: Sendable {
     ) async throws(StorageStop) -> Value {
         let result: Result<Value, StorageStop>
         do throws(CallEnd) {
-            result = try await threads.run(patience: time, slowness: time, onSlow: { _ in }) {
+            result = try await threads.run(timeout: time, slowness: time, onSlow: { _ in }) {
                 do throws(StorageStop) { return .success(try work()) } catch { return .failure(error) }
             }
         } catch {

@@ -12,7 +12,7 @@ package struct PackedPages: PageSource {
         self.init(archive: Array(UnsafeBufferPointer(start: start, count: count)))
     }
 
-    /// Reads an archive of `Sources/Pages/pack.py`, which describes the format.
+    /// Reads an archive of `Sources/WebUI/pack.py`, which describes the format.
     ///
     /// - Returns: nil if the archive is damaged.
     init?(archive: [UInt8]) {

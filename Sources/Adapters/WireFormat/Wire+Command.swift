@@ -22,7 +22,8 @@ extension WireCommand {
                     $0.server = server.number
                     $0.session = session.number
                 })
-        case .sessionBlocked(let server, let session, let obstacle): .sessionBlocked(WireSessionBlocked(server, session, obstacle))
+        case .sessionBlocked(let server, let session, let blockedReason):
+            .sessionBlocked(WireSessionBlocked(server, session, blockedReason))
         case .serverFacts(let server, let session, let facts):
             .serverFacts(
                 .with {
@@ -30,12 +31,12 @@ extension WireCommand {
                     $0.session = session.number
                     $0.facts = WireFacts(facts)
                 })
-        case .strays(let server, let session, let strays):
-            .strays(
+        case .unmanagedDomains(let server, let session, let unmanagedDomains):
+            .unmanagedDomains(
                 .with {
                     $0.server = server.number
                     $0.session = session.number
-                    $0.strays = strays.map { WireStray($0) }
+                    $0.unmanagedDomains = unmanagedDomains.map { WireUnmanagedDomain($0) }
                 })
         case .reachability(let server, let session, let isReachable):
             .reachability(
@@ -73,8 +74,8 @@ extension WireCommand {
         case .rule(let rule, let request): .rule(WireRuleRequest(rule, request))
         case .account(let account, let request): .account(WireAccountRequest(account, request))
         case .group(let group, let request): .group(WireGroupRequest(group, request))
-        case .imageRemoved(let machine, let server, let session, let epoch, let failure):
-            .imageRemoved(WireImageRemoved(machine, server, session, epoch, failure))
+        case .savedStateRemoved(let machine, let server, let session, let epoch, let failure):
+            .savedStateRemoved(WireSavedStateRemoved(machine, server, session, epoch, failure))
         case .migrationReported(let machine, let server, let session, let epoch, let word):
             .migrationReported(WireMigrationReported(machine, server, session, epoch, word))
         case .leftoverGone(let machine, let server, let session, let epoch):
@@ -112,9 +113,10 @@ extension WireCommand {
         case .serverFacts(let wire):
             return .serverFacts(
                 server: try WireField.server(wire.server, "facts.server"), session: SessionNumber(wire.session), try wire.facts.model())
-        case .strays(let wire):
-            return .strays(
-                server: try WireField.server(wire.server, "strays.server"), session: SessionNumber(wire.session), wire.strays.map(\.model))
+        case .unmanagedDomains(let wire):
+            return .unmanagedDomains(
+                server: try WireField.server(wire.server, "unmanagedDomains.server"), session: SessionNumber(wire.session),
+                wire.unmanagedDomains.map(\.model))
         case .reachability(let wire):
             return .reachability(
                 server: try WireField.server(wire.server, "reachability.server"), session: SessionNumber(wire.session),
@@ -135,14 +137,14 @@ extension WireCommand {
         case .rule(let wire): return .rule(try WireField.rule(wire.rule), try wire.model())
         case .account(let wire): return .account(try WireField.account(wire.account), try wire.model())
         case .group(let wire): return .group(try WireField.group(wire.group), try wire.model())
-        case .imageRemoved(let wire):
-            return .imageRemoved(
+        case .savedStateRemoved(let wire):
+            return .savedStateRemoved(
                 VirtualMachineID(wire.machine), server: try WireField.server(wire.server, "image_removed.server"),
                 session: SessionNumber(wire.session), epoch: PlacementEpoch(wire.epoch), failure: wire.hasFailure ? wire.failure : nil)
         case .migrationReported(let wire):
             return .migrationReported(
                 VirtualMachineID(wire.machine), server: try WireField.server(wire.server, "migration_reported.server"),
-                session: SessionNumber(wire.session), epoch: PlacementEpoch(wire.epoch), try wire.wordModel())
+                session: SessionNumber(wire.session), epoch: PlacementEpoch(wire.epoch), try wire.reportModel())
         case .leftoverGone(let wire):
             return .leftoverGone(
                 VirtualMachineID(wire.machine), server: try WireField.server(wire.server, "leftover_gone.server"),
@@ -184,7 +186,7 @@ extension WireHello {
         formatVersion = Int64(hello.formatVersion)
         agentVersion = hello.agentVersion
         facts = WireFacts(hello.facts)
-        strays = hello.strays.map { WireStray($0) }
+        unmanagedDomains = hello.unmanagedDomains.map { WireUnmanagedDomain($0) }
         if let known = hello.addresses { addresses = .with { ($0.peer, $0.query) = (known.peer, known.query) } }
     }
 
@@ -193,21 +195,21 @@ extension WireHello {
             server: try WireField.server(server, "hello.server"), session: SessionNumber(session), boot: boot.model, run: run.model,
             storage: storage.model, hardware: hasHardware ? hardware.model : nil,
             formatVersion: try WireField.amount(formatVersion, "hello.format_version"),
-            agentVersion: agentVersion, facts: try facts.model(), strays: strays.map(\.model),
+            agentVersion: agentVersion, facts: try facts.model(), unmanagedDomains: unmanagedDomains.map(\.model),
             addresses: hasAddresses ? ServerAddresses(peer: addresses.peer, query: addresses.query) : nil)
     }
 }
 
-extension WireStray {
-    init(_ stray: StrayDomain) {
+extension WireUnmanagedDomain {
+    init(_ unmanagedDomain: UnmanagedDomain) {
         self.init()
-        machine = stray.machine.number
-        domain = stray.domain
-        if let known = stray.epoch { epoch = known.number }
+        machine = unmanagedDomain.machine.number
+        domain = unmanagedDomain.domain
+        if let known = unmanagedDomain.epoch { epoch = known.number }
     }
 
-    var model: StrayDomain {
-        StrayDomain(machine: VirtualMachineID(machine), domain: domain, epoch: hasEpoch ? PlacementEpoch(epoch) : nil)
+    var model: UnmanagedDomain {
+        UnmanagedDomain(machine: VirtualMachineID(machine), domain: domain, epoch: hasEpoch ? PlacementEpoch(epoch) : nil)
     }
 }
 

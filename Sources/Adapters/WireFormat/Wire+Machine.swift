@@ -59,10 +59,10 @@ extension WireMachinePhase {
         switch phase {
         case .off(.stopped): stopped = true
         case .off(.failed): failed = true
-        case .suspended(let image): suspended = WireImage(image)
-        case .deletingImage(let image, let task):
-            deletingImage = .with {
-                $0.image = WireImage(image)
+        case .suspended(let savedState): suspended = WireSavedState(savedState)
+        case .deletingSavedState(let savedState, let task):
+            deletingSavedState = .with {
+                $0.savedState = WireSavedState(savedState)
                 $0.task = task.number
             }
         case .placed(let placement): placed = WireMachinePlacement(placement)
@@ -73,8 +73,8 @@ extension WireMachinePhase {
         switch phase {
         case .stopped: return .off(.stopped)
         case .failed: return .off(.failed)
-        case .suspended(let image): return .suspended(try image.model())
-        case .deletingImage(let deleted): return .deletingImage(try deleted.image.model(), TaskID(deleted.task))
+        case .suspended(let savedState): return .suspended(try savedState.model())
+        case .deletingSavedState(let deleted): return .deletingSavedState(try deleted.savedState.model(), TaskID(deleted.task))
         case .placed(let placement): return .placed(try placement.model())
         case nil: throw .unknown("machine.phase")
         }
@@ -91,7 +91,7 @@ extension WireMachinePlacement {
         switch placement.domain {
         case .notStarted(.boot): boot = true
         case .notStarted(.restart): restart = true
-        case .notStarted(.image(let image)): self.image = WireImage(image)
+        case .notStarted(.savedState(let savedState)): self.savedState = WireSavedState(savedState)
         case .notStarted(.migration): migration = true
         case .running: running = true
         case .paused: paused = true
@@ -100,7 +100,7 @@ extension WireMachinePlacement {
             ended = WireEnded(end.reason, isTooSoon: end.isTooSoon)
             if let dump = end.dump { ended.dump = WireDump(dump) }
         }
-        if let order = placement.order { self.order = WireMachineOrder(order) }
+        if let order = placement.order { self.order = WirePendingOperation(order) }
         if let size = placement.formerSize {
             formerSize = .with {
                 $0.mebibytes = Int64(size.memory.count)
@@ -126,7 +126,7 @@ extension WireMachinePlacement {
         switch domain {
         case .boot: return .notStarted(.boot)
         case .restart: return .notStarted(.restart)
-        case .image(let image): return .notStarted(.image(try image.model()))
+        case .savedState(let savedState): return .notStarted(.savedState(try savedState.model()))
         case .migration: return .notStarted(.migration)
         case .running: return .running
         case .paused: return .paused
@@ -140,22 +140,22 @@ extension WireMachinePlacement {
     }
 }
 
-extension WireMachineOrder {
-    fileprivate init(_ order: MachineOrder) {
+extension WirePendingOperation {
+    fileprivate init(_ order: PendingOperation) {
         self.init()
         if let task = order.task { self.task = task.number }
         isWaiting = order.isWaiting
         switch order.action {
         case .start: start = true
-        case .stop(let manner, let image):
-            stop.manner = WireEndManner(manner)
-            if let image { stop.image = WireImage(image) }
-        case .reboot(let manner): reboot = WireEndManner(manner)
+        case .stop(let mode, let savedState):
+            stop.mode = WireShutdownMode(mode)
+            if let savedState { stop.savedState = WireSavedState(savedState) }
+        case .reboot(let mode): reboot = WireShutdownMode(mode)
         case .pause: pause = true
         case .unpause: unpause = true
-        case .suspend(let image, let isWhole):
+        case .suspend(let savedState, let isWhole):
             suspend = .with {
-                $0.image = WireImage(image)
+                $0.savedState = WireSavedState(savedState)
                 $0.isWhole = isWhole
             }
         case .migrate(let migration): migrate = WireMigration(migration)
@@ -164,20 +164,20 @@ extension WireMachineOrder {
         }
     }
 
-    fileprivate func model() throws(WireError) -> MachineOrder {
+    fileprivate func model() throws(WireError) -> PendingOperation {
         let action = try actionModel()
         if !hasTask { guard case .stop = action else { throw .unknown("order.task") } }
-        return MachineOrder(action, task: hasTask ? TaskID(task) : nil, isWaiting: isWaiting)
+        return PendingOperation(action, task: hasTask ? TaskID(task) : nil, isWaiting: isWaiting)
     }
 
     private func actionModel() throws(WireError) -> MachineAction {
         switch action {
         case .start: return .start
-        case .stop(let stop): return .stop(try stop.manner.model(), image: stop.hasImage ? try stop.image.model() : nil)
-        case .reboot(let manner): return .reboot(try manner.model())
+        case .stop(let stop): return .stop(try stop.mode.model(), savedState: stop.hasSavedState ? try stop.savedState.model() : nil)
+        case .reboot(let mode): return .reboot(try mode.model())
         case .pause: return .pause
         case .unpause: return .unpause
-        case .suspend(let suspend): return .suspend(try suspend.image.model(), isWhole: suspend.isWhole)
+        case .suspend(let suspend): return .suspend(try suspend.savedState.model(), isWhole: suspend.isWhole)
         case .migrate(let migration): return .migrate(try migration.model())
         case .resize: return .resize
         case .changeDevice(let change): return .changeDevice(try change.model())
@@ -186,17 +186,17 @@ extension WireMachineOrder {
     }
 }
 
-extension WireEndManner {
-    init(_ manner: EndManner) {
+extension WireShutdownMode {
+    init(_ mode: ShutdownMode) {
         self.init()
-        switch manner {
+        switch mode {
         case .ask: break
         case .destroy: destroy = true
-        case .askThenDestroy(let patience): patienceNanoseconds = patience.wholeNanoseconds
+        case .askThenDestroy(let timeout): timeoutNanoseconds = timeout.wholeNanoseconds
         }
     }
 
-    func model() throws(WireError) -> EndManner {
-        EndManner(force: destroy, patience: try WireField.patience(hasPatienceNanoseconds ? patienceNanoseconds : nil))
+    func model() throws(WireError) -> ShutdownMode {
+        ShutdownMode(force: destroy, timeout: try WireField.timeout(hasTimeoutNanoseconds ? timeoutNanoseconds : nil))
     }
 }

@@ -1,21 +1,21 @@
 import PoolModel
 
 extension WireMigrateMachine {
-    init(_ wish: MigrationWish) {
+    init(_ wish: MigrationRequest) {
         self.init()
         if let target = wish.target { self.target = WireField.text(target) }
         if let bandwidth = wish.bandwidth { self.bandwidth = Int64(bandwidth) }
     }
 
-    func model() throws(WireError) -> MigrationWish {
-        MigrationWish(
+    func model() throws(WireError) -> MigrationRequest {
+        MigrationRequest(
             to: hasTarget ? try WireField.member(target) : nil,
             bandwidth: hasBandwidth ? try WireField.amount(bandwidth, "migrate_machine.bandwidth") : nil)
     }
 }
 
 extension WireMigrationReported {
-    init(_ machine: VirtualMachineID, _ server: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch, _ word: MigrationWord) {
+    init(_ machine: VirtualMachineID, _ server: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch, _ word: MigrationReport) {
         self.init()
         self.machine = machine.number
         self.server = server.number
@@ -27,7 +27,7 @@ extension WireMigrationReported {
         }
     }
 
-    func wordModel() throws(WireError) -> MigrationWord {
+    func reportModel() throws(WireError) -> MigrationReport {
         switch word {
         case .received: .received
         case .failed(let cause): .failed(cause: cause)
@@ -66,7 +66,7 @@ extension WireMigration {
 extension WireMigration {
     private func knownBandwidth() throws(WireError) -> Int? {
         guard hasBandwidth else { return nil }
-        guard (1...Int64(MigrationWish.mostBandwidth)).contains(bandwidth) else { throw .outOfRange("migration.bandwidth") }
+        guard (1...Int64(MigrationRequest.mostBandwidth)).contains(bandwidth) else { throw .outOfRange("migration.bandwidth") }
         return Int(bandwidth)
     }
 }

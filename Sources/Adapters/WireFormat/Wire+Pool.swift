@@ -58,8 +58,8 @@ extension WireChangeSettings {
         if let time = change.voterReplacement { voterReplacementNanoseconds = time.wholeNanoseconds }
         sharedPaths = change.sharedPaths
         unsharedPaths = change.unsharedPaths
-        releasedPaths = change.releasedPaths
-        unreleasedPaths = change.unreleasedPaths
+        allowedDiskPaths = change.allowedDiskPaths
+        disallowedDiskPaths = change.disallowedDiskPaths
         correctsTime = change.correctsTime
         if let chosen = change.voters { voters = .with { $0.servers = chosen.map { WireField.text($0) } } }
     }
@@ -69,7 +69,8 @@ extension WireChangeSettings {
             overcommitRatio: hasOvercommitRatio ? try WireField.amount(overcommitRatio, "settings.overcommit_ratio") : nil,
             voterLimit: hasVoterLimit ? try WireField.amount(voterLimit, "settings.voter_limit") : nil,
             voterReplacement: hasVoterReplacementNanoseconds ? .nanoseconds(voterReplacementNanoseconds) : nil,
-            sharedPaths: sharedPaths, unsharedPaths: unsharedPaths, releasedPaths: releasedPaths, unreleasedPaths: unreleasedPaths,
+            sharedPaths: sharedPaths, unsharedPaths: unsharedPaths, allowedDiskPaths: allowedDiskPaths,
+            disallowedDiskPaths: disallowedDiskPaths,
             correctsTime: correctsTime, voters: hasVoters ? try voters.servers.converted(WireField.member) : nil)
     }
 }

@@ -62,8 +62,8 @@ extension WireRaftMessage {
                     $0.round = round
                     $0.lastIndex = lastIndex.number
                 })
-        case .snapshotPart(let index, let term, let configuration, let offset, let totalSize, let data):
-            .snapshotPart(
+        case .stateSnapshotPart(let index, let term, let configuration, let offset, let totalSize, let data):
+            .stateSnapshotPart(
                 .with {
                     $0.index = index.number
                     $0.term = term.number
@@ -72,8 +72,8 @@ extension WireRaftMessage {
                     $0.totalSize = Int64(totalSize)
                     $0.data = Data(data)
                 })
-        case .snapshotAnswer(let index, let received):
-            .snapshotAnswer(
+        case .stateSnapshotAnswer(let index, let received):
+            .stateSnapshotAnswer(
                 .with {
                     $0.index = index.number
                     $0.received = Int64(received)
@@ -114,14 +114,14 @@ extension WireRaftMessage {
                 previousIndex: LogIndex(wire.previousIndex), hintIndex: LogIndex(wire.hintIndex), hintTerm: Term(wire.hintTerm))
         case .heartbeat(let wire): return .heartbeat(commit: LogIndex(wire.commit), round: wire.round)
         case .heartbeatAnswer(let wire): return .heartbeatAnswer(round: wire.round, lastIndex: LogIndex(wire.lastIndex))
-        case .snapshotPart(let wire):
-            return .snapshotPart(
+        case .stateSnapshotPart(let wire):
+            return .stateSnapshotPart(
                 index: LogIndex(wire.index), term: Term(wire.term), configuration: try wire.configuration.model(),
-                offset: try WireField.amount(wire.offset, "snapshot_part.offset"),
-                totalSize: try WireField.amount(wire.totalSize, "snapshot_part.total_size"), data: Array(wire.data)[...])
-        case .snapshotAnswer(let wire):
-            return .snapshotAnswer(
-                index: LogIndex(wire.index), received: try WireField.amount(wire.received, "snapshot_answer.received"))
+                offset: try WireField.amount(wire.offset, "state_snapshot_part.offset"),
+                totalSize: try WireField.amount(wire.totalSize, "state_snapshot_part.total_size"), data: Array(wire.data)[...])
+        case .stateSnapshotAnswer(let wire):
+            return .stateSnapshotAnswer(
+                index: LogIndex(wire.index), received: try WireField.amount(wire.received, "state_snapshot_answer.received"))
         case .timeoutNow: return .timeoutNow
         case .readIndexRequest(let wire): return .readIndexRequest(context: wire.context)
         case .readIndexAnswer(let wire): return .readIndexAnswer(context: wire.context, index: LogIndex(wire.index))

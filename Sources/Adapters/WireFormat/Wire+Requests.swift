@@ -11,8 +11,8 @@ extension WireMachineRequest {
         self.machine = WireField.text(machine)
         switch request {
         case .start: start = true
-        case .stop(let manner): stop = WireEndManner(manner)
-        case .reboot(let manner): reboot = WireEndManner(manner)
+        case .stop(let mode): stop = WireShutdownMode(mode)
+        case .reboot(let mode): reboot = WireShutdownMode(mode)
         case .pause: pause = true
         case .unpause: unpause = true
         case .suspend: suspend = true
@@ -42,8 +42,8 @@ extension WireMachineRequest {
     func model() throws(WireError) -> MachineRequest {
         switch request {
         case .start: return .start
-        case .stop(let manner): return .stop(try manner.model())
-        case .reboot(let manner): return .reboot(try manner.model())
+        case .stop(let mode): return .stop(try mode.model())
+        case .reboot(let mode): return .reboot(try mode.model())
         case .pause: return .pause
         case .unpause: return .unpause
         case .suspend: return .suspend

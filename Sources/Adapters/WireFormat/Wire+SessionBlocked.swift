@@ -1,15 +1,15 @@
 import PoolModel
 
 extension WireSessionBlocked {
-    init(_ server: ServerID, _ session: SessionNumber, _ obstacle: String) {
+    init(_ server: ServerID, _ session: SessionNumber, _ blockedReason: String) {
         self.init()
         self.server = server.number
         self.session = session.number
-        self.obstacle = obstacle
+        self.blockedReason = blockedReason
     }
 
     func model() throws(WireError) -> PoolCommand {
         .sessionBlocked(
-            server: try WireField.server(server, "session_blocked.server"), session: SessionNumber(session), obstacle: obstacle)
+            server: try WireField.server(server, "session_blocked.server"), session: SessionNumber(session), blockedReason: blockedReason)
     }
 }

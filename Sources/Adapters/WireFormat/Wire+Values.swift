@@ -49,9 +49,9 @@ enum WireField {
     }
 
     /// Checks the time that a guest has to shut down: at most one day, or nil.
-    static func patience(_ nanoseconds: Int64?) throws(WireError) -> Duration? {
+    static func timeout(_ nanoseconds: Int64?) throws(WireError) -> Duration? {
         guard let nanoseconds else { return nil }
-        guard (0...86_400_000_000_000).contains(nanoseconds) else { throw .outOfRange("stop.patience_nanoseconds") }
+        guard (0...86_400_000_000_000).contains(nanoseconds) else { throw .outOfRange("stop.timeout_nanoseconds") }
         return .nanoseconds(nanoseconds)
     }
 
@@ -211,7 +211,7 @@ extension WireNewServer {
         self.init()
         name = server.name.text
         peerAddress = server.peerAddress
-        queryAddress = server.queryAddress
+        apiAddress = server.apiAddress
         roles = UInt32(server.roles.rawValue)
         key = Data(server.key.bytes)
         storage = WireUuid(server.storage)
@@ -220,7 +220,7 @@ extension WireNewServer {
 
     func model() throws(WireError) -> NewServer {
         NewServer(
-            name: try WireField.serverName(name, "server.name"), peerAddress: peerAddress, queryAddress: queryAddress,
+            name: try WireField.serverName(name, "server.name"), peerAddress: peerAddress, apiAddress: apiAddress,
             roles: try WireField.roles(roles, "server.roles"), key: try WireField.digest(key, "server.key"), storage: storage.model,
             hardware: hasHardware ? hardware.model : nil)
     }

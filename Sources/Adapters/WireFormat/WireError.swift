@@ -25,5 +25,5 @@ package enum WireVersion {
     /// The oldest version of frames that this agent supports.
     package static let oldestFrames: UInt32 = 1
     /// The version of snapshots.
-    package static let snapshot: UInt32 = 1
+    package static let stateSnapshot: UInt32 = 1
 }

@@ -2,8 +2,8 @@
 // changed archive. Without them, the program has no web UI.
 #include "CPages.h"
 
-#if __has_include("../../Pages/packed/digest.h")
-#include "../../Pages/packed/digest.h"
+#if __has_include("../../WebUI/packed/digest.h")
+#include "../../WebUI/packed/digest.h"
 #endif
 
 #ifdef OVM_PAGES_DIGEST
@@ -11,7 +11,7 @@
 // The path begins at the folder `include`, because the assembler searches there.
 __asm__(".section .rodata\n"
         "ovm_pages_start:\n"
-        ".incbin \"../../../Pages/packed/archive\"\n"
+        ".incbin \"../../../WebUI/packed/archive\"\n"
         "ovm_pages_end:\n"
         ".previous\n");
 extern const uint8_t ovm_pages_start[] __attribute__((visibility("hidden")));

@@ -25,10 +25,11 @@ extension Agent {
                 guard let last = entries.last, !isHalted else { continue }
                 queue.append(contentsOf: raft.step(.applied(last.index), at: now.monotonic))
                 if raft.status.role == .leader { tellWaitingMembers(of: entries, &queue) }
-            case .restore(let snapshot):
-                restore(snapshot, &effects)
-                if !isHalted { queue.append(contentsOf: raft.step(.applied(snapshot.index), at: now.monotonic)) }
-            case .checkSnapshot(let snapshot): effects.append(.decodeSnapshot(snapshot.data, index: snapshot.index))
+            case .restore(let stateSnapshot):
+                restore(stateSnapshot, &effects)
+                if !isHalted { queue.append(contentsOf: raft.step(.applied(stateSnapshot.index), at: now.monotonic)) }
+            case .checkStateSnapshot(let stateSnapshot):
+                effects.append(.decodeStateSnapshot(stateSnapshot.data, index: stateSnapshot.index))
             case .proposalAppended: break
             case .proposalRefused(let token, let refusal): proposalRefused(token, refusal)
             case .readReady(let token, let index): readReady(token, index: index, &effects)
@@ -69,7 +70,7 @@ extension Agent {
             }
             let applied = state.apply(command, at: entry.index)
             requests.applied(command, applied.outcome, at: entry.index, by: identity, &effects)
-            snapshots.appliedBytes += entry.size
+            stateSnapshots.appliedBytes += entry.size
             noteApplied(command)
             compareOwnDigest(&effects)
             if isHalted { return }
@@ -97,24 +98,27 @@ extension Agent {
                 """))
     }
 
-    private mutating func restore(_ snapshot: RaftSnapshot, _ effects: inout [AgentEffect]) {
+    private mutating func restore(_ stateSnapshot: StateSnapshot, _ effects: inout [AgentEffect]) {
         do {
             // The decoded state is gone only if a newer snapshot has arrived while this one was written.
-            state = if let decoded = snapshots.takeDecoded(at: snapshot.index) { decoded } else { try decoder.decode(snapshot.data) }
+            state =
+                if let decoded = stateSnapshots.takeDecoded(at: stateSnapshot.index) { decoded } else {
+                    try decoder.decode(stateSnapshot.data)
+                }
         } catch {
-            halt(error.ofStoredSnapshot.message, &effects)
+            halt(error.ofStoredStateSnapshot.message, &effects)
             return
         }
         storedState = nil
         leaderlessState = nil
-        snapshots.restored(at: snapshot.index)
+        stateSnapshots.restored(at: stateSnapshot.index)
         digests.restored()
         requests.missedOutcomes()
         duties.starts.reconsider()
         duties.isPeerListDue = true
         duties.isRepositoryListDue = true
         isReportDue = true
-        effects.append(.applied(snapshot.index))
+        effects.append(.applied(stateSnapshot.index))
         afterApplying(&effects)
     }
 
@@ -149,7 +153,7 @@ extension Agent {
         refreshRepositories(&effects)
         useAuthority(&effects)
         answerReads(&effects)
-        considerSnapshot(&effects)
+        considerStateSnapshot(&effects)
     }
 
     private mutating func statusChanged(_ effects: inout [AgentEffect]) {

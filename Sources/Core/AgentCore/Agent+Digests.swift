@@ -30,7 +30,7 @@ extension Agent {
 
     /// Decides the differences that have waited for other digests for too long.
     mutating func keepDigests(_ effects: inout [AgentEffect]) {
-        for doubt in digests.doubts where now.monotonic - doubt.since >= settings.digestPatience {
+        for doubt in digests.doubts where now.monotonic - doubt.since >= settings.digestTimeout {
             goByMaster(at: doubt.index, &effects)
             if isHalted { return }
         }

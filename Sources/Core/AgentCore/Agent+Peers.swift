@@ -109,7 +109,7 @@ extension Agent {
         _ members: [PeerDescription], index: LogIndex, by sender: ServerID, _ effects: inout [AgentEffect]
     ) {
         if let former = toldPeers[sender], now.monotonic < former.until, index < former.list.index { return }
-        toldPeers[sender] = ToldPeers(list: InterimPeers(until: index, peers: members), until: now.monotonic + settings.membersPatience)
+        toldPeers[sender] = ToldPeers(list: InterimPeers(until: index, peers: members), until: now.monotonic + settings.membersTimeout)
         refreshPeers(&effects)
     }
 
@@ -142,12 +142,12 @@ struct IsolationNotice: Sendable {
     init(lastLed: MonotonicInstant) { self.lastLed = lastLed }
 
     /// Whether to report the time without a leader now. Each such time is reported once.
-    mutating func isDue(hasLeader: Bool, after patience: Duration, at instant: MonotonicInstant) -> Bool {
+    mutating func isDue(hasLeader: Bool, after timeout: Duration, at instant: MonotonicInstant) -> Bool {
         if hasLeader {
             lastLed = instant
             isReported = false
         }
-        guard !isReported, instant - lastLed >= patience else { return false }
+        guard !isReported, instant - lastLed >= timeout else { return false }
         isReported = true
         return true
     }

@@ -100,7 +100,7 @@ extension Agent {
         guard let leader = raft.status.leader, leader != identity.server, progress.readers.count < settings.pendingRequests else {
             return effects.append(.answerProgress(reader, []))
         }
-        progress.readers.append((reader, now.monotonic + settings.progressPatience))
+        progress.readers.append((reader, now.monotonic + settings.progressTimeout))
         // One request to the master serves all readers that arrive before its answer.
         if let asked = progress.askedAt, now.monotonic - asked < settings.requestRetry * 5 { return }
         progress.askedAt = now.monotonic

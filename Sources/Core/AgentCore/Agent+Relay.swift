@@ -57,7 +57,7 @@ extension PeerMessage {
         case .raft(let message):
             switch message.body {
             case .preVoteRequest, .preVoteAnswer, .voteRequest, .voteAnswer, .timeoutNow, .entriesLost: false
-            case .append, .appendAccepted, .appendRefused, .heartbeat, .heartbeatAnswer, .snapshotPart, .snapshotAnswer,
+            case .append, .appendAccepted, .appendRefused, .heartbeat, .heartbeatAnswer, .stateSnapshotPart, .stateSnapshotAnswer,
                 .readIndexRequest, .readIndexAnswer, .readIndexRefused:
                 true
             }

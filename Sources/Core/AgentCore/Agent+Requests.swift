@@ -21,7 +21,7 @@ extension Agent {
             effects.append(.answerWrite(client, .outcome(.refused(refusal), index: state.appliedIndex)))
             return
         }
-        let deadline = now.monotonic + settings.writePatience
+        let deadline = now.monotonic + settings.writeTimeout
         let write = PendingWrite(client: client, entry: proposed, deadline: deadline)
         requests.schedule(deadline)
         if requests.unnamed.isEmpty, let session = sessionForWrites { return name(write, in: session, &effects) }
@@ -181,8 +181,8 @@ extension Agent {
     mutating func requestReadIndex(for client: ClientRequestID?, _ effects: inout [AgentEffect]) {
         let token = requests.makeToken()
         // A client of a pool without a master learns soon that it can only get an older state.
-        let isIsolated = now.monotonic - isolation.lastLed >= settings.readPatience
-        let deadline = now.monotonic + (isIsolated ? settings.isolatedReadPatience : settings.readPatience)
+        let isIsolated = now.monotonic - isolation.lastLed >= settings.readTimeout
+        let deadline = now.monotonic + (isIsolated ? settings.isolatedReadTimeout : settings.readTimeout)
         requests.reads[token] = PendingRead(client: client, deadline: deadline, askedAt: now.monotonic)
         requests.schedule(deadline)
         drive(.readIndex(token: token), &effects)
@@ -277,6 +277,6 @@ extension Agent {
     }
 
     private var noMasterCause: String { "the agent could not find a Server Pool Master in time" }
-    private var noSessionCause: String { session.loggedObstacle ?? noMasterCause }
+    private var noSessionCause: String { session.loggedBlockedReason ?? noMasterCause }
     private var unknownCause: String { "the Server Pool Master did not confirm the change in time, but may still apply it" }
 }

@@ -26,7 +26,7 @@ package struct Agent: Sendable {
     /// The unmanaged domains that this run has logged.
     var loggedDomains: Set<UInt32> = []
     var duties: MasterDuties
-    var snapshots = SnapshotKeeper()
+    var stateSnapshots = StateSnapshotKeeper()
     var digests = DigestComparison()
     var progress = ProgressKeeper()
     var disk = DiskWatch()
@@ -92,7 +92,7 @@ package struct Agent: Sendable {
         state = stored.state
         raft = RaftNode(
             id: identity.server, settings: settings.raft, stored: stored.raft, seed: seed, now: now.monotonic,
-            checksSnapshots: true, encode: encode)
+            checksStateSnapshots: true, encode: encode)
         duties = MasterDuties()
         self.initialPeers = initialPeers.filter { $0.server != identity.server }.sorted { $0.server < $1.server }
         storedPeers = InterimPeers(stored.preview)
@@ -151,7 +151,7 @@ package struct Agent: Sendable {
         case .timePassed: timePassed(&effects)
         case .dismissed(let member): dismiss(by: member, &effects)
         case .received where dismissedBy != nil: break
-        case .snapshotDecoded(let index, let result): snapshotDecoded(index: index, result, &effects)
+        case .stateSnapshotDecoded(let index, let result): stateSnapshotDecoded(index: index, result, &effects)
         case .received(let message, let sender):
             relays.heard(sender, at: now.monotonic)
             receive(message, from: sender, &effects)
@@ -162,7 +162,7 @@ package struct Agent: Sendable {
         case .peerConnectionClosed(let peer): drive(.leaderConnectionClosed(peer), &effects)
         case .writeCompleted(let sequence): drive(.writeCompleted(sequence: sequence), &effects)
         case .entriesRead(let first, let entries): entriesRead(from: first, entries, &effects)
-        case .snapshotEncoded(let index, let data): snapshotEncoded(index: index, data: data, &effects)
+        case .stateSnapshotEncoded(let index, let data): stateSnapshotEncoded(index: index, data: data, &effects)
         case .submit(let request, let command, let principal, let reason, let idempotency, let expected):
             submit(request, command, principal: principal, reason: reason, idempotency: idempotency, expected: expected, &effects)
         case .together(let requests): take(requests, &effects)
@@ -248,12 +248,12 @@ package struct Agent: Sendable {
             state.servers[identity.server]?.session == own
         else { return missing }
         // Unmanaged domains come first. They forbid a start that was decided before they were known.
-        let strays = strays(among: domains)
-        log(strays, domains, &effects)
-        if let report = strayReport(strays, session: own) { missing.append(report) }
+        let unmanagedDomains = unmanagedDomains(among: domains)
+        log(unmanagedDomains, domains, &effects)
+        if let report = unmanagedDomainReport(unmanagedDomains, session: own) { missing.append(report) }
         let pass = DomainReconciler.Pass(
             identity: identity, session: own, now: now.monotonic, isStopping: stopping != nil, limits: settings.operations,
-            sightings: strays)
+            sightings: unmanagedDomains)
         return missing + reconciler.reconcile(state, pass, &effects)
     }
 

@@ -44,9 +44,9 @@ package enum AgentInput: Sendable {
     /// The answer to `.readEntries(from:through:)`: the first of these entries. Empty if the disk has none of them any more.
     case entriesRead(from: LogIndex, [RaftEntry])
     /// The state at this index was encoded for a snapshot.
-    case snapshotEncoded(index: LogIndex, data: [UInt8])
-    /// The answer to `.decodeSnapshot`.
-    indirect case snapshotDecoded(index: LogIndex, Result<PoolState, PoolStateDecodingError>)
+    case stateSnapshotEncoded(index: LogIndex, data: [UInt8])
+    /// The answer to `.decodeStateSnapshot`.
+    indirect case stateSnapshotDecoded(index: LogIndex, Result<PoolState, PoolStateDecodingError>)
     /// A member has reported that this server is out of the pool for good.
     case dismissed(by: ServerID)
     /// A client's command. It gets exactly one `.answerWrite`.
@@ -147,10 +147,10 @@ package enum AgentEffect: Sendable {
     /// Read these entries of the log from the disk, or the first ones of them. Then give `.entriesRead`.
     case readEntries(from: LogIndex, through: LogIndex)
     case send(PeerMessage, to: ServerID)
-    /// Encode this state, then give `.snapshotEncoded`.
-    indirect case encodeSnapshot(PoolState, index: LogIndex)
-    /// Decode these bytes of the master's snapshot, then give `.snapshotDecoded`.
-    case decodeSnapshot([UInt8], index: LogIndex)
+    /// Encode this state, then give `.stateSnapshotEncoded`.
+    indirect case encodeStateSnapshot(PoolState, index: LogIndex)
+    /// Decode these bytes of the master's snapshot, then give `.stateSnapshotDecoded`.
+    case decodeStateSnapshot([UInt8], index: LogIndex)
     case answerWrite(ClientRequestID, WriteAnswer)
     case answerRead(ClientRequestID, ReadAnswer)
     /// The progress of tasks, sorted by task number. Empty if the master did not answer.

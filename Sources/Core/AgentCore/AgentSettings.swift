@@ -45,15 +45,15 @@ package struct AgentSettings: Hashable, Sendable {
     /// The time after which a report of this server is sent again, if it is not applied yet.
     package var proposalRetry: Duration = .milliseconds(500)
     /// The time after which a client's write ends without an outcome.
-    package var writePatience: Duration = .seconds(10)
+    package var writeTimeout: Duration = .seconds(10)
     /// The time after which a linearizable read is refused, because no master has answered.
-    package var readPatience: Duration = .seconds(5)
-    /// The same time on a server that has known no leader for `readPatience`. It is long enough for an election.
-    package var isolatedReadPatience: Duration = .milliseconds(500)
+    package var readTimeout: Duration = .seconds(5)
+    /// The same time on a server that has known no leader for `readTimeout`. It is long enough for an election.
+    package var isolatedReadTimeout: Duration = .milliseconds(500)
     /// The time after which a follower asks the leader again whether its state is the newest.
     package var freshnessInterval: Duration = .seconds(1)
     /// The time after which a request for the progress of tasks gets an empty answer, because the master is silent.
-    package var progressPatience: Duration = .milliseconds(500)
+    package var progressTimeout: Duration = .milliseconds(500)
     /// The pause before a refused read, or a refused forwarded write, is repeated.
     package var requestRetry: Duration = .milliseconds(20)
     package var operations = OperationLimits()
@@ -64,23 +64,23 @@ package struct AgentSettings: Hashable, Sendable {
     package var pendingRequests = 4_096
     /// The number of applied entries after which a snapshot is taken. Some servers take theirs earlier, so that not all disks are busy at
     /// once.
-    package var snapshotEntries: UInt64 = 50_000
+    package var stateSnapshotEntries: UInt64 = 50_000
     /// The size of the applied entries after which a snapshot is taken, in bytes. Some servers take theirs earlier.
-    package var snapshotBytes = 16 * 1024 * 1024
+    package var stateSnapshotBytes = 16 * 1024 * 1024
     /// State digests are compared at each multiple of this index.
     package var digestInterval: UInt64 = 1_000
     /// The time that a difference between digests waits for a majority. After that, the master's state decides.
-    package var digestPatience: Duration = .seconds(5)
+    package var digestTimeout: Duration = .seconds(5)
     /// How far a member's clock may be ahead of the master's, and the master's clock away from those of the other voters.
     package var clockTolerance: Duration = .seconds(30)
     /// The time between two reports of a voter's clock to the other voters.
     package var clockReport: Duration = .seconds(10)
     /// The time after which another member's list expires, if this server's log has not reached the index of the list.
-    package var membersPatience: Duration = .seconds(60)
+    package var membersTimeout: Duration = .seconds(60)
     /// The time without a leader after which a server reports that, with the commands that help.
     package var isolationReport: Duration = .seconds(300)
     /// The time after which a stopping agent ends, even if the stop is not complete.
-    package var stopPatience: Duration = .seconds(5)
+    package var stopTimeout: Duration = .seconds(5)
 
     package init() {}
 }

@@ -30,7 +30,7 @@ struct DomainReconciler: Sendable {
         let now: MonotonicInstant
         let isStopping: Bool
         let limits: OperationLimits
-        let sightings: [StrayDomain]
+        let sightings: [UnmanagedDomain]
     }
 
     private(set) var list = DomainList()
@@ -91,9 +91,9 @@ struct DomainReconciler: Sendable {
             guard let placement = machine.placement else { continue }
             advance(machine, placement.epoch) { machine.nextStep(seen: $0, $1, $2) }
         }
-        for machine in state.imagesToRemove(by: server) {
-            guard let image = machine.image else { continue }
-            advance(machine, image.epoch) { machine.nextImageStep($1, $2) }
+        for machine in state.savedStatesToRemove(by: server) {
+            guard let savedState = machine.savedState else { continue }
+            advance(machine, savedState.epoch) { machine.nextSavedStateStep($1, $2) }
         }
         for machine in state.machines(comingTo: server).compactMap({ state.machines[$0] }) {
             guard let migration = machine.migration else { continue }
@@ -158,7 +158,7 @@ struct DomainReconciler: Sendable {
             limits: pass.limits,
             sighting: here.map { "another instance of it is running outside the pool's control (domain \($0.domain) on server \(server))" }
                 ?? state.sightingWords(of: machine.id),
-            taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, releasedPaths: state.settings.releasedPaths)
+            taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, allowedDiskPaths: state.settings.allowedDiskPaths)
     }
 
     private func missing(_ report: MachineReport, _ key: Key, _ pass: Pass) -> MissingReport {
@@ -169,8 +169,8 @@ struct DomainReconciler: Sendable {
                 .observed(key.machine, server: server, session: session, epoch: key.epoch, observation)
             case .migration(let word): .migrationReported(key.machine, server: server, session: session, epoch: key.epoch, word)
             case .leftoverGone: .leftoverGone(key.machine, server: server, session: session, epoch: key.epoch)
-            case .imageDeleted(let failure):
-                .imageRemoved(key.machine, server: server, session: session, epoch: key.epoch, failure: failure)
+            case .savedStateDeleted(let failure):
+                .savedStateRemoved(key.machine, server: server, session: session, epoch: key.epoch, failure: failure)
             }
         return MissingReport(subject: .machine(key.machine, key.epoch), command: command, principal: .server(server))
     }
@@ -182,7 +182,7 @@ struct DomainReconciler: Sendable {
     }
 
     private mutating func noteSilence(of attempt: Attempt, _ machine: VirtualMachine, _ pass: Pass, _ effects: inout [AgentEffect]) {
-        let limit = pass.limits.patience(with: attempt.operation, machine.reserved.memory)
+        let limit = pass.limits.timeout(with: attempt.operation, machine.reserved.memory)
         guard pass.now - attempt.began >= limit, operations[attempt.id]?.isSilenceLogged == false else { return }
         operations[attempt.id]?.isSilenceLogged = true
         let silence = "After \(limit.components.seconds) s, the hypervisor still has not answered \(attempt.operation.words)."

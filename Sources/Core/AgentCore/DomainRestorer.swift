@@ -16,7 +16,7 @@ package struct DomainRestorer: Hashable, Sendable {
     }
 
     /// The reason why a server may not open a session yet, and what to do.
-    func obstacle(on server: ServerName) -> String {
+    func blockedReason(on server: ServerName) -> String {
         guard let switchOffCommand else {
             return "The agent is waiting until the service \(name) has finished restoring domains."
         }

@@ -67,10 +67,10 @@ extension Agent {
     private var isPoolComplete: Bool {
         state.servers.values.allSatisfy { server in
             // All but the first need an operator.
-            if server.isRemoved || server.death != nil || server.obstacle != nil || server.mustJoinAgain { return true }
+            if server.isRemoved || server.death != nil || server.blockedReason != nil || server.mustJoinAgain { return true }
             guard server.id != identity.server else { return session.number != nil }
             let silence = duties.silence(of: server.id, at: now.monotonic)
-            guard silence < settings.starts.patience else { return true }
+            guard silence < settings.starts.timeout else { return true }
             // After a power cut of all servers, the log still shows the sessions from before. So the master must have heard the server too.
             let isHeard = silence < settings.unreachableAfter && (duties.lastHeard[server.id] ?? .zero) >= (duties.masterSince ?? .zero)
             return isHeard && server.isSessionOpen && server.isReachable
@@ -92,7 +92,7 @@ extension Agent {
     private func reachabilityReports() -> [MissingReport] {
         let changed = state.servers.values.filter { server in
             // A blocked server has no session, but it must not be declared dead while it answers.
-            let isBlocked = server.obstacle != nil
+            let isBlocked = server.blockedReason != nil
             guard !server.isRemoved, server.isSessionOpen || isBlocked else { return false }
             // This server can always reach itself, whatever a former master has committed.
             guard server.id != identity.server else { return !server.isReachable && (isBlocked || session.number == server.session) }

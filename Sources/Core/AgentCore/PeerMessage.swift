@@ -62,7 +62,7 @@ package enum PeerMessage: Hashable, Sendable {
         case .preVoteRequest, .preVoteAnswer, .voteRequest, .voteAnswer, .heartbeat, .heartbeatAnswer, .timeoutNow,
             .readIndexRequest, .readIndexAnswer, .readIndexRefused, .entriesLost:
             return true
-        case .append, .appendAccepted, .appendRefused, .snapshotPart, .snapshotAnswer:
+        case .append, .appendAccepted, .appendRefused, .stateSnapshotPart, .stateSnapshotAnswer:
             return false
         }
     }

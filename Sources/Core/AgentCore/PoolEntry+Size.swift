@@ -10,7 +10,7 @@ extension PoolEntry {
     /// the entry is small enough.
     var refusalOfSize: PoolRefusal? {
         guard approximateSize > PoolLimits.entryBytes else { return nil }
-        return PoolRefusal(.invalidValue, "\(command.causeOfSize) \(excessOfSize) \(command.cureOfSize)")
+        return PoolRefusal(.invalidValue, "\(command.causeOfSize) \(excessOfSize) \(command.remedyOfSize)")
     }
 
     /// The size and its limit, as a sentence.
@@ -28,7 +28,7 @@ extension PoolCommand {
     }
 
     /// The advice for a command that is too large.
-    fileprivate var cureOfSize: String {
+    fileprivate var remedyOfSize: String {
         switch self {
         case .createMachine, .createTemplate, .machine(_, .changeDevice): "Shorten the configuration."
         case .machine(_, .change(let change)) where change.configuration != nil: "Shorten the configuration."
@@ -49,13 +49,13 @@ extension PoolCommand {
             Self.bytes(of: change.addedMachines, change.addedTags) + Self.bytes(of: change.removedMachines, change.removedTags)
         case .changeSettings(let change):
             80 * (change.voters?.count ?? 0)
-                + Self.bytes(of: change.sharedPaths + change.unsharedPaths + change.releasedPaths + change.unreleasedPaths) + 128
+                + Self.bytes(of: change.sharedPaths + change.unsharedPaths + change.allowedDiskPaths + change.disallowedDiskPaths) + 128
         case .hello(let hello):
-            hello.facts.listedBytes + hello.agentVersion.utf8.count + 24 * hello.strays.count
+            hello.facts.listedBytes + hello.agentVersion.utf8.count + 24 * hello.unmanagedDomains.count
                 + (hello.addresses.map { $0.peer.utf8.count + $0.query.utf8.count + 8 } ?? 0)
-        case .strays(_, _, let strays): 24 * strays.count
+        case .unmanagedDomains(_, _, let unmanagedDomains): 24 * unmanagedDomains.count
         case .serverFacts(_, _, let facts): facts.listedBytes
-        case .sessionBlocked(_, _, let obstacle): obstacle.utf8.count
+        case .sessionBlocked(_, _, let blockedReason): blockedReason.utf8.count
         case .createPool(let foundation):
             foundation.name.utf8.count + foundation.founder.textBytes + foundation.account.textBytes
         case .join(let request): request.server.textBytes
@@ -72,7 +72,7 @@ extension PoolCommand {
         case .storageReported(_, _, _, _, let result): result.textBytes
         case .disksResolved(_, _, let claims): PoolCommand.bytes(of: claims.flatMap { [$0.path] + $0.parts.map(\.text) + $0.files }) + 64
         case .observed(_, _, _, _, let observation): observation.textBytes
-        case .imageRemoved(_, _, _, _, let failure): (failure?.utf8.count ?? 0) + 64
+        case .savedStateRemoved(_, _, _, _, let failure): (failure?.utf8.count ?? 0) + 64
         case .migrationReported(_, _, _, _, .failed(let cause)): cause.utf8.count + 64
         case .migrationReported(_, _, _, _, .received), .leftoverGone, .raiseFormat, .released, .reachability, .server, .rule(_, .delete),
             .rotateAuthority, .createToken, .revokeToken, .cancelTask:
@@ -171,7 +171,7 @@ extension DeviceChange {
 }
 
 extension NewServer {
-    fileprivate var textBytes: Int { name.text.utf8.count + peerAddress.utf8.count + queryAddress.utf8.count + 256 }
+    fileprivate var textBytes: Int { name.text.utf8.count + peerAddress.utf8.count + apiAddress.utf8.count + 256 }
 }
 
 extension MachineObservation {

@@ -31,10 +31,10 @@ package struct PoolRecovery: Sendable {
         of stored: RaftStoredState, on server: ServerID, decoder: any PoolStateDecoding
     ) throws(PoolRecoveryRefusal) {
         var base = PoolState()
-        if let snapshot = stored.snapshot {
-            do throws(PoolStateDecodingError) { base = try decoder.decode(snapshot.data) } catch {
+        if let stateSnapshot = stored.stateSnapshot {
+            do throws(PoolStateDecodingError) { base = try decoder.decode(stateSnapshot.data) } catch {
                 throw .unreadable(
-                    error.ofStoredSnapshot(
+                    error.ofStoredStateSnapshot(
                         advice: "The pool cannot be recovered from this server. Run `ovm pool recover` on a different server."
                     ).message)
             }
@@ -49,8 +49,8 @@ package struct PoolRecovery: Sendable {
         lostVoters = voters.filter { $0 != server }.compactMap { state.servers[$0] }.sorted { $0.name < $1.name }
         lostServers = others
         machinesElsewhere = others.reduce(0) { $0 + state.machines(on: $1.id).count }
-        lastIndex = stored.entries.last?.index ?? stored.snapshot?.index ?? .zero
-        lastTerm = stored.entries.last?.term ?? stored.snapshot?.term ?? .zero
+        lastIndex = stored.entries.last?.index ?? stored.stateSnapshot?.index ?? .zero
+        lastTerm = stored.entries.last?.term ?? stored.stateSnapshot?.term ?? .zero
         lastChange = state.poolTime
         term = max(stored.hardState.term, lastTerm).next
     }
@@ -60,7 +60,7 @@ package struct PoolRecovery: Sendable {
         for entry in stored.entries.reversed() {
             if case .configuration(let configuration) = entry.content { return configuration }
         }
-        return stored.snapshot?.configuration ?? .empty
+        return stored.stateSnapshot?.configuration ?? .empty
     }
 
     /// Returns the write that makes this server the only voter.

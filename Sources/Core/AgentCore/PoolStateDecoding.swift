@@ -24,13 +24,13 @@ package struct PoolStateDecodingError: Error, Hashable, Sendable {
     }
 
     /// The error for a snapshot in this server's own database.
-    func ofStoredSnapshot(advice: String) -> PoolStateDecodingError {
+    func ofStoredStateSnapshot(advice: String) -> PoolStateDecodingError {
         guard let damage else { return self }
         return PoolStateDecodingError(message: "This server's copy of the pool data is damaged. \(damage) \(advice)")
     }
 
-    var ofStoredSnapshot: PoolStateDecodingError {
-        ofStoredSnapshot(
+    var ofStoredStateSnapshot: PoolStateDecodingError {
+        ofStoredStateSnapshot(
             advice:
                 """
                 To get a good copy, remove this server from the pool (`ovm server remove`) and join it again (`ovm pool join`). For the \

@@ -14,7 +14,7 @@ struct SessionKeeper: Sendable {
     /// The service that would start domains without the pool.
     var restorer: DomainRestorer?
     /// The last logged obstacle to HELLO.
-    var loggedObstacle: String?
+    var loggedBlockedReason: String?
     /// The commit index at the start of this run. Nil until the leader has answered the request `startIndexToken`.
     var startIndex: LogIndex?
     var startIndexToken: RaftToken?
@@ -86,36 +86,37 @@ extension Agent {
 
     private mutating func hello(_ server: Server, _ effects: inout [AgentEffect]) -> PoolCommand? {
         guard let facts = session.facts, let domains = reconciler.list.domains, hasCaughtUp(&effects) else { return nil }
-        if let obstacle = obstacle(to: server, domains) { return report(obstacle, server, &effects) }
+        if let blockedReason = blockedReason(to: server, domains) { return report(blockedReason, server, &effects) }
         return .hello(
             ServerHello(
                 server: identity.server, session: server.session.next, boot: identity.boot, run: identity.run, storage: identity.storage,
                 hardware: identity.hardware, formatVersion: PoolState.newestFormatVersion, agentVersion: identity.version, facts: facts,
-                strays: strays(among: domains), addresses: settings.addresses))
+                unmanagedDomains: unmanagedDomains(among: domains), addresses: settings.addresses))
     }
 
     /// The reason why this run may not open a session yet, and what to do. Nil if it may.
-    private func obstacle(to server: Server, _ domains: [DomainReport]) -> String? {
+    private func blockedReason(to server: Server, _ domains: [DomainReport]) -> String? {
         if state.death(ofBoot: identity.boot) != nil { return server.refusalOfDeadBoot }
-        if let restorer = session.restorer { return restorer.obstacle(on: server.name) }
+        if let restorer = session.restorer { return restorer.blockedReason(on: server.name) }
         // After a boot, the pool may have started the machines on other servers. So none of its domains may exist here.
-        guard server.boot != nil, server.boot != identity.boot, let stray = domains.first(where: { $0.ownership?.pool == identity.pool })
+        guard server.boot != nil, server.boot != identity.boot,
+            let unmanagedDomain = domains.first(where: { $0.ownership?.pool == identity.pool })
         else { return nil }
         return """
-            After server \(server.name) was rebooted, a program other than ovm started domain \(stray.domain) (\(stray.name.prefix(80))). \
-            Only ovm may start the pool's virtual machines. Run `xl destroy \(stray.domain)` on that server. Then find and disable the \
+            After server \(server.name) was rebooted, a program other than ovm started domain \(unmanagedDomain.domain) (\(unmanagedDomain.name.prefix(80))). \
+            Only ovm may start the pool's virtual machines. Run `xl destroy \(unmanagedDomain.domain)` on that server. Then find and disable the \
             program that started the domain.
             """
     }
 
     /// Logs an obstacle once, and reports it to the pool.
-    private mutating func report(_ obstacle: String, _ server: Server, _ effects: inout [AgentEffect]) -> PoolCommand? {
-        if session.loggedObstacle != obstacle {
-            session.loggedObstacle = obstacle
-            effects.append(.notice(.error, obstacle))
+    private mutating func report(_ blockedReason: String, _ server: Server, _ effects: inout [AgentEffect]) -> PoolCommand? {
+        if session.loggedBlockedReason != blockedReason {
+            session.loggedBlockedReason = blockedReason
+            effects.append(.notice(.error, blockedReason))
         }
-        guard server.isSessionOpen || server.obstacle != PoolLimits.bounded(obstacle) else { return nil }
-        return .sessionBlocked(server: identity.server, session: server.session, obstacle: obstacle)
+        guard server.isSessionOpen || server.blockedReason != PoolLimits.bounded(blockedReason) else { return nil }
+        return .sessionBlocked(server: identity.server, session: server.session, blockedReason: blockedReason)
     }
 
     mutating func domainRestorerRead(_ restorer: DomainRestorer?, _ effects: inout [AgentEffect]) {
@@ -169,7 +170,7 @@ extension Agent {
 
     mutating func beginStop(_ effects: inout [AgentEffect]) {
         guard stopping == nil else { return }
-        stopping = StopProgress(deadline: now.monotonic + settings.stopPatience)
+        stopping = StopProgress(deadline: now.monotonic + settings.stopTimeout)
         if raft.status.role == .leader, raft.configuration.voters.count > 1 { drive(.transferLeadership(target: nil), &effects) }
         keepStopping(&effects)
     }

@@ -52,7 +52,7 @@ struct StartSchedule: Sendable {
             let order = machine.autostart.order
             delayEnds[order] = max(delayEnds[order] ?? .zero, now + machine.autostart.delay)
         }
-        let isRoundOver = roundBegan.map { now - $0 >= limits.patience } ?? true
+        let isRoundOver = roundBegan.map { now - $0 >= limits.timeout } ?? true
         if isRoundOver, !current.subtracting(present[AwaitedStart.orderOfNew] ?? []).isSubset(of: former) { roundBegan = now }
         awaited = present
     }
@@ -75,7 +75,7 @@ struct StartSchedule: Sendable {
             reviewed = now
             refused = []
         }
-        let isRoundOpen = roundBegan.map { now - $0 < limits.patience } ?? false
+        let isRoundOpen = roundBegan.map { now - $0 < limits.timeout } ?? false
         let areServersBack = completeSince.map { now - $0 >= limits.settling } ?? false
         var planned: [ServerID: Int] = [:]
         var checks = max(4, Self.comparisons / max(1, state.servers.count))
@@ -158,7 +158,7 @@ struct StartSchedule: Sendable {
 /// The times of automatic starts.
 package struct StartLimits: Hashable, Sendable {
     /// The time for which machines of order 1 and later wait for missing servers, and for earlier machines that cannot start yet.
-    package var patience: Duration = .seconds(120)
+    package var timeout: Duration = .seconds(120)
     /// The time in which a server that is back reports its new boot. Only then does the log know what ran there.
     package var settling: Duration = .seconds(3)
     /// The pause after the first failed start of a machine, and the pause after the second one.

@@ -20,16 +20,18 @@ package struct StoredPool: StoredStateReader, Sendable {
     package init(_ stored: RaftStoredState = .empty, decoder: any PoolStateDecoding, entriesInMemory: Int) {
         self.decoder = decoder
         self.entriesInMemory = entriesInMemory
-        begin(stored.hardState, stored.snapshot)
+        begin(stored.hardState, stored.stateSnapshot)
         for entry in stored.entries { read(entry) }
     }
 
-    package mutating func begin(_ hardState: RaftHardState, _ snapshot: RaftSnapshot?) {
-        raft.begin(hardState, snapshot)
+    package mutating func begin(_ hardState: RaftHardState, _ stateSnapshot: StateSnapshot?) {
+        raft.begin(hardState, stateSnapshot)
         state = PoolState()
         failure = nil
-        if let snapshot {
-            do throws(PoolStateDecodingError) { state = try decoder.decode(snapshot.data) } catch { failure = error.ofStoredSnapshot }
+        if let stateSnapshot {
+            do throws(PoolStateDecodingError) { state = try decoder.decode(stateSnapshot.data) } catch {
+                failure = error.ofStoredStateSnapshot
+            }
         }
         preview = state
     }

@@ -5,10 +5,12 @@ import PoolStateMachine
 // Unmanaged domains are domains of the pool's machines that the pool has not placed here. The agent reports them, and never touches them.
 extension Agent {
     /// The unmanaged domains among `domains`, at most one for each machine, sorted by machine.
-    func strays(among domains: [DomainReport]) -> [StrayDomain] {
-        var found: [VirtualMachineID: StrayDomain] = [:]
+    func unmanagedDomains(among domains: [DomainReport]) -> [UnmanagedDomain] {
+        var found: [VirtualMachineID: UnmanagedDomain] = [:]
         for domain in domains.sorted(by: { $0.domain < $1.domain }) {
-            for stray in strays(in: domain) where found[stray.machine] == nil { found[stray.machine] = stray }
+            for unmanagedDomain in unmanagedDomains(in: domain) where found[unmanagedDomain.machine] == nil {
+                found[unmanagedDomain.machine] = unmanagedDomain
+            }
         }
         return found.keys.sorted().compactMap { found[$0] }
     }
@@ -16,15 +18,15 @@ extension Agent {
     /// The machines to which an unmanaged domain may belong. It may have the UUID of one machine, and the name of another. Its name may
     /// also be the name in the configurations of machines that have other names in the pool. Nobody can tell which machine is right, so the
     /// domain counts for each of them.
-    private func strays(in domain: DomainReport) -> [StrayDomain] {
+    private func unmanagedDomains(in domain: DomainReport) -> [UnmanagedDomain] {
         if let ownership = domain.ownership, ownership.pool == identity.pool {
             guard state.machines[ownership.machine] != nil, !isManaged(ownership) else { return [] }
-            return [StrayDomain(machine: ownership.machine, domain: domain.domain, epoch: ownership.epoch)]
+            return [UnmanagedDomain(machine: ownership.machine, domain: domain.domain, epoch: ownership.epoch)]
         }
         let named = VirtualMachineName(domain.name).flatMap { state.machine(named: $0) }
         let known = [state.machine(withUUID: domain.uuid)?.id, named?.id].compactMap { $0 }
         return Set(known + state.machines(configuredAs: domain.name)).sorted()
-            .filter { !reconciler.isBuilding($0) }.map { StrayDomain(machine: $0, domain: domain.domain) }
+            .filter { !reconciler.isBuilding($0) }.map { UnmanagedDomain(machine: $0, domain: domain.domain) }
     }
 
     /// Whether the pool knows this domain: by a placement here, by a migration to this server, as a leftover, or by an operation under way.
@@ -39,10 +41,11 @@ extension Agent {
     }
 
     /// The report of the unmanaged domains, if the log has another list.
-    mutating func strayReport(_ strays: [StrayDomain], session own: SessionNumber) -> MissingReport? {
-        guard let server = state.servers[identity.server], server.strays != strays else { return nil }
+    mutating func unmanagedDomainReport(_ unmanagedDomains: [UnmanagedDomain], session own: SessionNumber) -> MissingReport? {
+        guard let server = state.servers[identity.server], server.unmanagedDomains != unmanagedDomains else { return nil }
         return MissingReport(
-            subject: .unmanagedDomains, command: .strays(server: identity.server, session: own, strays), principal: .server(identity.server)
+            subject: .unmanagedDomains, command: .unmanagedDomains(server: identity.server, session: own, unmanagedDomains),
+            principal: .server(identity.server)
         )
     }
 
@@ -60,21 +63,21 @@ extension Agent {
     }
 
     /// Logs each unmanaged domain once, for operators who read only this server's log.
-    mutating func log(_ strays: [StrayDomain], _ domains: [DomainReport], _ effects: inout [AgentEffect]) {
-        for stray in strays where loggedDomains.insert(stray.domain).inserted {
-            let name = domains.first { $0.domain == stray.domain }?.name ?? ""
-            let machine = state.machines[stray.machine]
+    mutating func log(_ unmanagedDomains: [UnmanagedDomain], _ domains: [DomainReport], _ effects: inout [AgentEffect]) {
+        for unmanagedDomain in unmanagedDomains where loggedDomains.insert(unmanagedDomain.domain).inserted {
+            let name = domains.first { $0.domain == unmanagedDomain.domain }?.name ?? ""
+            let machine = state.machines[unmanagedDomain.machine]
             let isPlaced = machine?.placement != nil
-            let subject = "Virtual machine \(machine?.name.text ?? "number \(stray.machine)")"
+            let subject = "Virtual machine \(machine?.name.text ?? "number \(unmanagedDomain.machine)")"
             let server = serverName(identity.server)
-            let copy = "domain \(stray.domain) (\(name)) on server \(server)"
+            let copy = "domain \(unmanagedDomain.domain) (\(name)) on server \(server)"
             let twice = """
                 \(subject) may be running twice, which can corrupt its disks. A copy was started outside the pool's control, as \(copy).
                 """
             let outside = """
                 \(subject) runs outside the pool's control, as \(copy). The pool will not start the machine while that domain exists.
                 """
-            let advice = "To stop that domain, run `xl shutdown \(stray.domain)` on \(server)."
+            let advice = "To stop that domain, run `xl shutdown \(unmanagedDomain.domain)` on \(server)."
             effects.append(.notice(isPlaced ? .error : .warning, "\(isPlaced ? twice : outside) \(advice)"))
         }
         for domain in domains where domain.ownership?.pool == identity.pool && domain.state != .dying {

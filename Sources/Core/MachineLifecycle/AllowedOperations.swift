@@ -8,8 +8,8 @@ package import PoolModel
 /// - Error: power on, power off, delete, reset status.
 ///
 /// There are four differences. A machine in Error can be edited, because that may fix the error. A machine whose domain was kept after the
-/// end of its guest can only be stopped. A machine whose memory is in an image, or on its way there or back, can only be stopped by force,
-/// which discards the memory. A stop also ends the wait of a machine that is off and will be started automatically.
+/// end of its guest can only be stopped. A machine whose memory is in a saved state, or on its way there or back, can only be stopped by
+/// force, which discards the memory. A stop also ends the wait of a machine that is off and will be started automatically.
 package enum MachineOperation: String, Hashable, Sendable, CaseIterable {
     case start
     case stop
@@ -94,7 +94,7 @@ extension VirtualMachine {
         throw Refused(
             .machineStateForbids,
             """
-            Virtual machine \(name) cannot be \(operation.participle), because \(obstacle(to: operation, server)). \
+            Virtual machine \(name) cannot be \(operation.participle), because \(blockedReason(to: operation, server)). \
             \(remedy(for: operation, server))
             """)
     }
@@ -110,7 +110,7 @@ extension VirtualMachine {
     }
 
     /// The words after "because", without the last full stop.
-    private func obstacle(to operation: MachineOperation, _ server: ServerView?) -> String {
+    private func blockedReason(to operation: MachineOperation, _ server: ServerView?) -> String {
         guard let server else { return "it \(status.predicate)" }
         // The status Error allows these operations. Only the domain that was kept prevents them.
         if status == .error, [.start, .resize, .changeDevices, .rename, .delete, .resetStatus].contains(operation) {
@@ -138,7 +138,7 @@ extension VirtualMachine {
             return "\(verb.prefix(1).uppercased())\(verb.dropFirst()) the machine first: `ovm vm \(verb) \(name)`."
         }
         if status == .unknown, let server {
-            return server.isHeard ? "Check the server first: `ovm server show \(server.name)`." : server.cureOfSilence
+            return server.isHeard ? "Check the server first: `ovm server show \(server.name)`." : server.remedyOfSilence
         }
         if let task { return "Wait until the current operation is done: `ovm task watch \(task)`." }
         return "To see the allowed operations, run `ovm vm show \(name)`."

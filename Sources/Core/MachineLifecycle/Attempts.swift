@@ -43,7 +43,7 @@ package struct Attempts: Sendable {
 
     /// The time of the guest's boot. Nil if this run of the agent has not booted it: the guest has resumed, has migrated or was adopted.
     var bootTime: MonotonicInstant? {
-        guard let create = newest[.create], case .createPaused(let specification) = create.operation, specification.image == nil else {
+        guard let create = newest[.create], case .createPaused(let specification) = create.operation, specification.savedState == nil else {
             return nil
         }
         // The guest may have ended before a list of domains showed it as running.
@@ -119,7 +119,7 @@ extension DomainOperation {
         case .destroy: "the request to destroy the domain"
         case .suspend: "the request to suspend the guest"
         case .unsuspend: "the request to resume the suspended guest"
-        case .removeImage: "the request to delete the memory image"
+        case .removeSavedState: "the request to delete the saved state"
         case .sendDomain: "the request to migrate the guest to another server"
         case .receiveDomain: "the request to accept an incoming migration"
         case .dumpCore: "the request to dump the guest's memory"
@@ -132,9 +132,9 @@ package struct OperationLimits: Hashable, Sendable {
     /// The minimum run time for a restart after a reboot or a crash. A guest that ends sooner would probably do so for ever.
     package var restartFloor: Duration = .seconds(10)
     /// The time after which a task shows that the hypervisor does not answer.
-    package var operationPatience: Duration = .seconds(30)
+    package var operationTimeout: Duration = .seconds(30)
     /// The time for a dump of an ended guest's memory, plus one second for each `dumpRate` of memory. After that the domain is destroyed.
-    package var dumpPatience: Duration = .seconds(60)
+    package var dumpTimeout: Duration = .seconds(60)
     /// The lowest expected write rate of a disk, per second.
     package var dumpRate = Mebibytes(64)
     /// The pause between a failed operation and its next attempt.
@@ -143,18 +143,18 @@ package struct OperationLimits: Hashable, Sendable {
     package init() {}
 
     /// The time limit for a dump of this much memory.
-    func dumpPatience(of memory: Mebibytes) -> Duration { dumpPatience + .seconds(memory.count / max(1, dumpRate.count)) }
+    func dumpTimeout(of memory: Mebibytes) -> Duration { dumpTimeout + .seconds(memory.count / max(1, dumpRate.count)) }
 
     /// The time limit for an operation. It is longer if the operation writes or reads the guest's memory.
-    package func patience(with operation: DomainOperation, _ memory: Mebibytes) -> Duration {
+    package func timeout(with operation: DomainOperation, _ memory: Mebibytes) -> Duration {
         switch operation {
-        case .suspend: dumpPatience(of: memory)
+        case .suspend: dumpTimeout(of: memory)
         case .sendDomain(_, let transfer), .receiveDomain(_, let transfer):
             // A guest that writes a lot is sent more than once, and the other server may begin late.
-            operationPatience + dumpPatience(of: memory) * 4
+            operationTimeout + dumpTimeout(of: memory) * 4
                 + .seconds(transfer.bandwidth.map { transfer.memory.count * 2 / $0 } ?? 0)
-        case .createPaused(let specification): specification.image == nil ? operationPatience : dumpPatience(of: memory)
-        default: operationPatience
+        case .createPaused(let specification): specification.savedState == nil ? operationTimeout : dumpTimeout(of: memory)
+        default: operationTimeout
         }
     }
 }

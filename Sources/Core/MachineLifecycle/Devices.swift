@@ -61,7 +61,7 @@ extension VirtualMachine {
     func nextDeviceStep(_ change: DeviceChange, _ domain: DomainReport, _ attempts: Attempts, _ agent: AgentView) -> NextStep {
         guard let attempt = attempts[.changeDevice], attempt.task == task, attempt.result == .done, let task else {
             return once(
-                .changeDevice(domain: domain.domain, change.operation, releasedPaths: agent.releasedPaths), attempts,
+                .changeDevice(domain: domain.domain, change.operation, allowedDiskPaths: agent.allowedDiskPaths), attempts,
                 otherwise: "The hypervisor did not confirm the device change, so the result is unknown. Check the devices in the guest.")
         }
         return .report(.deviceChanged(task))

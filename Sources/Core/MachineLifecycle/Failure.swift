@@ -10,7 +10,7 @@ extension VirtualMachine {
             step.machine.awaitedStart = nil
             // The server that builds the domain destroys it, and reports that.
             step.endTask(.cancelled, cause: "The \(kind.words) was cancelled. The partly started machine is being stopped.")
-            step.machine.placement?.order = MachineOrder(.stop(.destroy, image: nil), task: nil)
+            step.machine.placement?.order = PendingOperation(.stop(.destroy, savedState: nil), task: nil)
             step.explain(
                 """
                 The task to \(kind.words) the machine was cancelled. Server \(step.server.name) is stopping the partly started machine.

@@ -15,7 +15,7 @@ extension VirtualMachine {
         guard step.server.isHeard else { return step }
         if step.machine.isDumpAwaited {
             step.explain("\(end.reason.sentence) Server \(step.server.name) is dumping the guest's memory.")
-        } else if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve {
+        } else if shutdownMode == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
             let cause = """
                 \(end.reason.sentence) Server \(step.server.name) has frozen the guest and keeps it in memory, because `\(key)` is \
@@ -56,14 +56,14 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard let placement else { return step }
         if !reason.isFailedStart { step.machine.awaitedStart = nil }
-        if step.endInImage(placement) { return step }
-        if let image = placement.image, reason.isWithoutRun {
-            // Nothing can have run, so the image is still valid.
+        if step.endInSavedState(placement) { return step }
+        if let savedState = placement.savedState, reason.isWithoutRun {
+            // Nothing can have run, so the saved state is still valid.
             if case .stop? = placement.order?.action, let task {
                 step.leave()
-                step.discard(image, task)
+                step.discard(savedState, task)
             } else {
-                step.endPlacement(.suspended(image), task: .failed, cause: cause)
+                step.endPlacement(.suspended(savedState), task: .failed, cause: cause)
             }
         } else if isRestartWanted(placement, reason) {
             if let sighting {
@@ -76,7 +76,7 @@ extension VirtualMachine {
         } else if step.machine.awaitedStart != nil {
             step.failAutomaticStart(placement, cause: cause)
         } else {
-            let isRebootStop = reason == .rebootedItself && endManner == nil && placement.end?.isTooSoon != true
+            let isRebootStop = reason == .rebootedItself && shutdownMode == nil && placement.end?.isTooSoon != true
             let staysOff = "But `on_reboot` in the vm.cfg tells the pool to leave the machine off."
             let text = isRebootStop ? PoolLimits.bounded("\(cause) \(staysOff)") : cause
             step.endPlacement(.off(placement.offReason(after: reason)), task: placement.stopState, cause: text)
@@ -110,7 +110,7 @@ extension VirtualMachine {
             let reason = placement.end?.reason ?? MachineStopReason(found)
             return .report(.ended(reason, isTooSoon: placement.end?.isTooSoon ?? isTooSoon(reason, attempts, agent)))
         }
-        if endManner == nil, requirements.endActions.action(for: end.reason) == .preserve { return .wait }
+        if shutdownMode == nil, requirements.endActions.action(for: end.reason) == .preserve { return .wait }
         if isDumpAwaited { return nextDumpStep(domain, attempts) }
         return insist(on: .destroy(domain: domain.domain), attempts, agent)
     }
@@ -137,24 +137,24 @@ extension VirtualMachine {
     /// After that the domain is destroyed although its memory is being read. Xen keeps the pages until they are released.
     func nextStepDuringDump(_ attempt: Attempt, _ agent: AgentView) -> NextStep {
         guard isDumpAwaited else { return NextStep(isAbandoning: true) }
-        let limit = agent.limits.dumpPatience(of: reserved.memory)
+        let limit = agent.limits.dumpTimeout(of: reserved.memory)
         guard agent.now - attempt.began >= limit else { return .wait }
         return .report(.dumped(.failed(cause: "The dump exceeded the time limit of \(limit.components.seconds) s.")))
     }
 }
 
 extension MachineStep {
-    /// Ends the placement of a machine whose memory is in a valid image.
+    /// Ends the placement of a machine whose memory is in a valid saved state.
     ///
-    /// - Returns: false if it has no such image.
-    mutating func endInImage(_ placement: MachinePlacement) -> Bool {
+    /// - Returns: false if it has no such saved state.
+    mutating func endInSavedState(_ placement: MachinePlacement) -> Bool {
         switch placement.order?.action {
-        case .suspend(let image, isWhole: true):
-            endPlacement(.suspended(image), task: .done, cause: "The guest's memory was saved on \(image.words(servers)).")
-        case .stop(_, let image?):
+        case .suspend(let savedState, isWhole: true):
+            endPlacement(.suspended(savedState), task: .done, cause: "The guest's memory was saved on \(savedState.words(servers)).")
+        case .stop(_, let savedState?):
             guard let task = machine.task else { return false }
             leave()
-            discard(image, task)
+            discard(savedState, task)
         default: return false
         }
         return true
@@ -165,7 +165,7 @@ extension MachineStep {
         let server = server
         let isReboot =
             if case .reboot? = placement.order?.action { true } else { placement.domain == .notStarted(.restart) && machine.task != nil }
-        let order = isReboot ? MachineOrder(.start, task: machine.task) : nil
+        let order = isReboot ? PendingOperation(.start, task: machine.task) : nil
         leave()
         if order == nil { endTask(.failed, cause: cause) }
         place(on: server, .restart, order)

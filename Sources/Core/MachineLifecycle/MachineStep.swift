@@ -74,12 +74,12 @@ package struct MachineStep: Sendable {
     mutating func order(_ action: MachineAction, _ kind: PoolTaskKind, _ task: TaskID, doing: String, done: String) {
         endTask(.cancelled, cause: "Another operation (\(kind.words)) was requested before this task had finished.")
         let server = server
-        machine.placement?.order = MachineOrder(action, task: task, isWaiting: !server.isHeard)
+        machine.placement?.order = PendingOperation(action, task: task, isWaiting: !server.isHeard)
         let delay =
             server.mustJoinAgain
             ? "The virtual machine on server \(server.name) was not \(done)."
             : "Server \(server.name) is unreachable. The virtual machine will be \(done) as soon as the server is back."
-        let cause = server.isHeard ? "Server \(server.name) is \(doing)." : "\(delay) \(server.cureOfSilence)"
+        let cause = server.isHeard ? "Server \(server.name) is \(doing)." : "\(delay) \(server.remedyOfSilence)"
         tasks.append(.begin(task, kind, cause: cause, isWaiting: !server.isHeard))
         if machine.placement?.order?.status != nil { explain(cause, isNoted: false) }
     }
@@ -104,7 +104,7 @@ package struct MachineStep: Sendable {
     // MARK: Placements
 
     /// Binds the machine to a server, under the next epoch.
-    mutating func place(on server: ServerView, _ origin: DomainOrigin, _ order: MachineOrder?) {
+    mutating func place(on server: ServerView, _ origin: DomainOrigin, _ order: PendingOperation?) {
         machine.epoch = machine.epoch.next
         var placement = MachinePlacement(
             server: server.id, epoch: machine.epoch, session: server.session, domain: .notStarted(origin), order: order)
@@ -175,7 +175,7 @@ package struct ServerView: Sendable {
     package let hasMaster: Bool
 
     /// The advice to an operator if this server sends no reports.
-    package var cureOfSilence: String {
+    package var remedyOfSilence: String {
         if mustJoinAgain {
             return """
                 Server \(name) has taken no commands from the pool since somebody ran `ovm pool recover` on another server. Switch \(name) \
@@ -188,20 +188,20 @@ package struct ServerView: Sendable {
             ? "\(start). If \(name) cannot be repaired soon, switch it off and run `ovm server declare-dead \(name)`." : "\(start)."
     }
 
-    /// `cureOfSilence` for a text that has not mentioned the silence yet.
-    package var silenceAndCure: String {
-        mustJoinAgain ? cureOfSilence : "Server \(name) is unreachable. \(cureOfSilence)"
+    /// `remedyOfSilence` for a text that has not mentioned the silence yet.
+    package var silenceAndRemedy: String {
+        mustJoinAgain ? remedyOfSilence : "Server \(name) is unreachable. \(remedyOfSilence)"
     }
 
-    /// `silenceAndCure` for a text about an unmanaged domain on the server.
-    package var silenceAndCureOfStray: String {
+    /// `silenceAndRemedy` for a text about an unmanaged domain on the server.
+    package var silenceAndRemedyOfUnmanagedDomain: String {
         mustJoinAgain
-            ? cureOfSilence : "Server \(name) does not respond, so the pool assumes that the machine still runs there. \(cureOfSilence)"
+            ? remedyOfSilence : "Server \(name) does not respond, so the pool assumes that the machine still runs there. \(remedyOfSilence)"
     }
 
-    /// `cureOfSilence` for a task that the silence has interrupted.
-    package var cureOfInterruption: String {
-        mustJoinAgain ? cureOfSilence : "The task continues when the server is back. \(cureOfSilence)"
+    /// `remedyOfSilence` for a task that the silence has interrupted.
+    package var remedyOfInterruption: String {
+        mustJoinAgain ? remedyOfSilence : "The task continues when the server is back. \(remedyOfSilence)"
     }
 }
 

@@ -34,17 +34,17 @@ extension VirtualMachine {
         step.machine.epoch = epoch.next
         let migration = MachineMigration(
             target: target, session: to.session, epoch: step.machine.epoch, isLive: isLive, bandwidth: bandwidth)
-        step.machine.placement?.order = MachineOrder(.migrate(migration), task: task)
-        let manner =
+        step.machine.placement?.order = PendingOperation(.migrate(migration), task: task)
+        let mode =
             isLive
             ? "The guest keeps running during the migration"
             : """
             The guest is paused during the migration, because server \(from) cannot live-migrate \(requirements.domainType.rawValue) guests
             """
-        let cause = "The virtual machine is migrating from server \(from) to server \(to.name). \(manner)."
+        let cause = "The virtual machine is migrating from server \(from) to server \(to.name). \(mode)."
         step.begin(task, .migrate, cause: cause)
         step.explain(cause, isNoted: false)
-        step.note(.machineMigrating, "Virtual machine \(name) will migrate from server \(from) to server \(to.name). \(manner).")
+        step.note(.machineMigrating, "Virtual machine \(name) will migrate from server \(from) to server \(to.name). \(mode).")
         return step
     }
 
@@ -58,7 +58,7 @@ extension VirtualMachine {
         step.machine.phase = .placed(
             MachinePlacement(
                 server: migration.target, epoch: migration.epoch, session: migration.session, domain: .notStarted(.migration),
-                order: MachineOrder(.start, task: task)))
+                order: PendingOperation(.start, task: task)))
         let cause = "The guest's memory was copied to server \(to), and the guest is resuming there."
         step.proceed(cause: cause)
         step.explain(cause, isNoted: false)
@@ -118,12 +118,12 @@ extension VirtualMachine {
             guard !leftovers.contains(where: { $0.server == agent.server }) else { return .wait }
             let specification = DomainSpecification(
                 ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: migration.epoch), name: name, uuid: uuid,
-                configuration: configuration, requirements: requirements, releasedPaths: agent.releasedPaths)
+                configuration: configuration, requirements: requirements, allowedDiskPaths: agent.allowedDiskPaths)
             return .perform(.receiveDomain(specification, transfer(migration, with: source)))
         }
         guard attempt.result != nil else {
             // The guest may be suspended at the source now, and the source waits for the log.
-            let limit = agent.limits.patience(with: attempt.operation, reserved.memory)
+            let limit = agent.limits.timeout(with: attempt.operation, reserved.memory)
             guard agent.now - attempt.began >= limit else { return .wait }
             var step = failed("The hypervisor of the target server has not answered for \(limit.components.seconds) s.")
             step.isCancelling = true

@@ -35,9 +35,9 @@ package struct NextStep: Sendable {
 /// A server's report about one virtual machine.
 package enum MachineReport: Hashable, Sendable {
     case observed(MachineObservation)
-    case migration(MigrationWord)
+    case migration(MigrationReport)
     case leftoverGone
-    case imageDeleted(failure: String?)
+    case savedStateDeleted(failure: String?)
 
     /// Whether this is the last report of an epoch: no domain of the placement exists or will exist.
     package var isFinal: Bool { if case .observed(.stopped) = self { true } else { false } }
@@ -56,11 +56,11 @@ package struct AgentView: Sendable {
     /// The cause that the log has for the machine's task.
     package let taskCause: String?
     /// The devices and folders that are released to users.
-    package let releasedPaths: [String]
+    package let allowedDiskPaths: [String]
 
     package init(
         pool: PoolID, server: ServerID, session: SessionNumber, now: MonotonicInstant, isStopping: Bool, limits: OperationLimits,
-        sighting: String?, taskCause: String?, releasedPaths: [String] = []
+        sighting: String?, taskCause: String?, allowedDiskPaths: [String] = []
     ) {
         self.pool = pool
         self.server = server
@@ -70,7 +70,7 @@ package struct AgentView: Sendable {
         self.limits = limits
         self.sighting = sighting
         self.taskCause = taskCause
-        self.releasedPaths = releasedPaths
+        self.allowedDiskPaths = allowedDiskPaths
     }
 }
 
@@ -107,8 +107,8 @@ extension VirtualMachine {
     ) -> NextStep {
         switch placement.order?.action {
         case .start, .unpause: return .report(.running)
-        case .stop(let manner, _): return nextEndStep(manner, by: .shutdown(domain: domain.domain), of: domain, attempts, agent)
-        case .reboot(let manner): return nextEndStep(manner, by: .reboot(domain: domain.domain), of: domain, attempts, agent)
+        case .stop(let mode, _): return nextEndStep(mode, by: .shutdown(domain: domain.domain), of: domain, attempts, agent)
+        case .reboot(let mode): return nextEndStep(mode, by: .reboot(domain: domain.domain), of: domain, attempts, agent)
         case .pause: return nextPauseStep(domain, attempts)
         case .suspend: return nextSuspendStep(domain, attempts, agent)
         case .migrate(let migration): return nextSendStep(migration, domain, attempts, agent)
@@ -143,13 +143,13 @@ extension VirtualMachine {
         case .sendDomain(_, let transfer): step.isCancelling = migration?.epoch != transfer.epoch || agent.isStopping
         default: break
         }
-        let (passed, limit) = (agent.now - attempt.began, agent.limits.patience(with: attempt.operation, reserved.memory))
-        guard passed >= agent.limits.operationPatience else { return step }
+        let (passed, limit) = (agent.now - attempt.began, agent.limits.timeout(with: attempt.operation, reserved.memory))
+        guard passed >= agent.limits.operationTimeout else { return step }
         if passed >= limit {
             step.report = waiting(
                 "After \(limit.components.seconds) s, the hypervisor still has not answered \(attempt.operation.words).", agent)
         }
-        if endManner == .destroy, let domain, attempt.operation.kind != .destroy {
+        if shutdownMode == .destroy, let domain, attempt.operation.kind != .destroy {
             step.operation = .destroy(domain: domain.domain)
         }
         return step

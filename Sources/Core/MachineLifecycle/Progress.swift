@@ -14,20 +14,20 @@ extension VirtualMachine {
             return TaskProgress(task: task, phase: phase, permille: share)
         }
         if attempts.isPausing(at: now, limits) { return TaskProgress(task: task, phase: .retrying) }
-        guard let manner = endManner, let asked = attempts.requestToEnd, asked.task == task else { return nil }
-        guard case .askThenDestroy(let patience) = manner else { return TaskProgress(task: task, phase: .waitingForGuest) }
-        let milliseconds = max(1, patience.wholeNanoseconds / 1_000_000)
+        guard let mode = shutdownMode, let asked = attempts.requestToEnd, asked.task == task else { return nil }
+        guard case .askThenDestroy(let timeout) = mode else { return TaskProgress(task: task, phase: .waitingForGuest) }
+        let milliseconds = max(1, timeout.wholeNanoseconds / 1_000_000)
         let share = Int(min(1_000, (now - asked.began).wholeNanoseconds / 1_000 / milliseconds))
         return TaskProgress(task: task, phase: .waitingForGuest, permille: share)
     }
 
     private func phase(of operation: DomainOperation) -> TaskPhase? {
         switch operation {
-        case .createPaused(let specification): specification.image == nil ? .creating : .restoring
+        case .createPaused(let specification): specification.savedState == nil ? .creating : .restoring
         case .unpause: if case .unpause? = placement?.order?.action { .unpausing } else { .starting }
         case .unsuspend: .unpausing
         case .suspend: .suspending
-        case .removeImage, .receiveDomain: nil
+        case .removeSavedState, .receiveDomain: nil
         case .sendDomain: .sending
         case .pause: .pausing
         case .shutdown, .reboot: .askingGuest

@@ -8,7 +8,7 @@ extension VirtualMachine {
         step.explain(
             """
             Server \(step.server.name) is unreachable. The virtual machine may still run there, so the pool will not start it on another \
-            server. \(step.server.cureOfSilence)
+            server. \(step.server.remedyOfSilence)
             """)
         return step
     }
@@ -20,7 +20,7 @@ extension VirtualMachine {
         step.proceed(
             cause: """
                 Server \(step.server.name) became unreachable before it had reported the result of the \(order.action.noun). \
-                \(step.server.cureOfInterruption)
+                \(step.server.remedyOfInterruption)
                 """)
         return step
     }
@@ -44,7 +44,7 @@ extension VirtualMachine {
     ///   - sharedRoots: the storage roots of the server that held disks of the machine and were shared, sorted.
     package func serverWasOff(_ event: String, sharedRoots: [String], _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
-        guard let placement, !step.endInImage(placement) else { return step }
+        guard let placement, !step.endInSavedState(placement) else { return step }
         let cause = "Server \(step.server.name) \(event) while the virtual machine was on that server."
         // An automatic start also counts as failed, because building the domain may be what ends the server.
         if awaitedStart != nil {
@@ -53,7 +53,7 @@ extension VirtualMachine {
         }
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
         let loss =
-            placement.image == nil
+            placement.savedState == nil
             ? ""
             : " At that moment, the machine was resuming from a suspend."
                 + " Its saved memory can no longer be used, so the next start will boot the guest from its disks."

@@ -1,8 +1,8 @@
 package import PoolModel
 
-// Start, and resume from an image. The second half of a reboot or a migration is here too, because it also begins a domain.
+// Start, and resume from a saved state. The second half of a reboot or a migration is here too, because it also begins a domain.
 extension VirtualMachine {
-    /// Places the machine on the server that Placement chose. A suspended machine resumes from its image.
+    /// Places the machine on the server that Placement chose. A suspended machine resumes from its saved state.
     ///
     /// - Parameters:
     ///   - choice: the reason for this server.
@@ -15,14 +15,14 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         if !isAutomatic { step.machine.awaitedStart = nil }
         let server = servers[chosen]
-        let image = image
-        step.place(on: server, image.map { .image($0) } ?? .boot, MachineOrder(.start, task: task))
-        let cause = "The virtual machine is being \(image == nil ? "started" : "resumed") on server \(server.name)."
-        step.begin(task, image == nil ? .start : .resume, cause: cause)
+        let savedState = savedState
+        step.place(on: server, savedState.map { .savedState($0) } ?? .boot, PendingOperation(.start, task: task))
+        let cause = "The virtual machine is being \(savedState == nil ? "started" : "resumed") on server \(server.name)."
+        step.begin(task, savedState == nil ? .start : .resume, cause: cause)
         step.explain(cause, isNoted: false)
         step.note(
             .machinePlaced,
-            "Virtual machine \(name) will \(image == nil ? "start" : "resume") on server \(server.name). \(choice).")
+            "Virtual machine \(name) will \(savedState == nil ? "start" : "resume") on server \(server.name). \(choice).")
         return step
     }
 
@@ -72,7 +72,7 @@ extension VirtualMachine {
         let isFailed = attempts[.unpause]?.failure != nil
         // A received guest would be lost with its domain. So it runs even if its agent is stopping, or if it will be asked to shut down.
         let isReceived = attempts[.receive] != nil
-        let isWanted = !isStopWanted || isReceived && endManner != .destroy
+        let isWanted = !isStopWanted || isReceived && shutdownMode != .destroy
         let mayRun = placement.session == agent.session && (!agent.isStopping || isReceived) && agent.sighting == nil
         if isWanted, mayRun, !isFailed, attempts.hasBuilt { return insist(on: .unpause(domain: domain.domain), attempts, agent) }
         return insist(on: .destroy(domain: domain.domain), attempts, agent)
@@ -83,8 +83,9 @@ extension VirtualMachine {
     private func specification(_ agent: AgentView) -> DomainSpecification {
         DomainSpecification(
             ownership: DomainOwnership(pool: agent.pool, machine: id, epoch: epoch), name: name, uuid: uuid, configuration: configuration,
-            requirements: requirements, image: placement?.image.map { DomainImage($0, of: id, named: name, pool: agent.pool) },
-            releasedPaths: agent.releasedPaths)
+            requirements: requirements,
+            savedState: placement?.savedState.map { SavedStateLocation($0, of: id, named: name, pool: agent.pool) },
+            allowedDiskPaths: agent.allowedDiskPaths)
     }
 
     /// The reason why no domain of the placement exists, as far as it is known.
@@ -94,7 +95,7 @@ extension VirtualMachine {
         switch placement.order?.action {
         case .stop:
             // An order without a task is a cancelled start or resume.
-            let cancellation = "The \(placement.image == nil ? "start" : "resume") was cancelled."
+            let cancellation = "The \(placement.savedState == nil ? "start" : "resume") was cancelled."
             return (.requested, task == nil ? cancellation : MachineStopReason.requested.sentence)
         case .suspend(_, isWhole: true): return (.requested, "The guest's memory was saved.")
         default: break
@@ -120,7 +121,7 @@ extension VirtualMachine {
         }
         guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.sentence) }
         if let failure = attempts[.unpause]?.failure ?? attempts[.create]?.failure {
-            return (.startFailed, "The \(placement.image == nil ? "start" : "resume") failed. \(failure)")
+            return (.startFailed, "The \(placement.savedState == nil ? "start" : "resume") failed. \(failure)")
         }
         // The unmanaged domain appeared after the decision to start, and before the start.
         if let sighting = agent.sighting { return (.startFailed, "The pool did not start the machine, because \(sighting).") }

@@ -1,10 +1,10 @@
 package import PoolModel
 
-// Stop and reboot. A forced stop also discards the image of a suspended machine.
+// Stop and reboot. A forced stop also discards the saved state of a suspended machine.
 extension VirtualMachine {
     /// - Returns: the step, and the task that stops the machine. This is the present task if it does the same.
     package func stop(
-        _ manner: EndManner, task: TaskID, _ servers: ServerDirectory
+        _ mode: ShutdownMode, task: TaskID, _ servers: ServerDirectory
     ) throws(Refused) -> (step: MachineStep, task: TaskID) {
         var step = MachineStep(self, servers)
         step.machine.awaitedStart = nil
@@ -15,25 +15,25 @@ extension VirtualMachine {
             step.end(task, .done, cause: "The virtual machine was not running.")
             step.machine.phase = .off(.stopped)
             step.explain("")
-        case .deletingImage(_, let present): return (step, present)
-        case .suspended(let image):
-            guard manner == .destroy else { throw refusalOfImage(.stop) }
+        case .deletingSavedState(_, let present): return (step, present)
+        case .suspended(let savedState):
+            guard mode == .destroy else { throw refusalOfImage(.stop) }
             step.begin(task, .stop, cause: "The saved memory of the suspended virtual machine is being deleted.")
-            step.discard(image, task)
+            step.discard(savedState, task)
         case .placed(let placement):
-            if placement.isImageNeeded, manner != .destroy { throw refusalOfImage(.stop) }
-            if case .stop(let present, _)? = placement.order?.action, present.covers(manner), let same = self.task { return (step, same) }
+            if placement.isSavedStateNeeded, mode != .destroy { throw refusalOfImage(.stop) }
+            if case .stop(let present, _)? = placement.order?.action, present.covers(mode), let same = self.task { return (step, same) }
             step.giveUpMigration(.cancelled, cause: "The migration was cancelled, because the virtual machine is being stopped.")
-            step.order(.stop(manner, image: image), .stop, task, doing: "stopping the virtual machine", done: "stopped")
-            step.note(.machineStopping, "Virtual machine \(name) will be \(manner.words("stopped", on: step.server.name)).")
+            step.order(.stop(mode, savedState: savedState), .stop, task, doing: "stopping the virtual machine", done: "stopped")
+            step.note(.machineStopping, "Virtual machine \(name) will be \(mode.words("stopped", on: step.server.name)).")
         }
         return (step, task)
     }
 
-    package func reboot(_ manner: EndManner, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
+    package func reboot(_ mode: ShutdownMode, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
-        step.order(.reboot(manner), .reboot, task, doing: "rebooting the virtual machine", done: "rebooted")
-        step.note(.machineRebooting, "Virtual machine \(name) will be \(manner.words("rebooted", on: step.server.name)).")
+        step.order(.reboot(mode), .reboot, task, doing: "rebooting the virtual machine", done: "rebooted")
+        step.note(.machineRebooting, "Virtual machine \(name) will be \(mode.words("rebooted", on: step.server.name)).")
         return step
     }
 
@@ -49,25 +49,25 @@ extension VirtualMachine {
             """)
     }
 
-    /// Takes the report of the server that had to delete a discarded image.
-    package func imageDeleted(failure: String?, _ servers: ServerDirectory) -> MachineStep {
+    /// Takes the report of the server that had to delete a discarded saved state.
+    package func savedStateDeleted(failure: String?, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
-        guard case .deletingImage(let image, _) = phase else { return step }
-        step.forgetImage(
-            failure.map { "The file with its saved memory could not be deleted from \(image.storage(servers)). Reason: \($0)" }
-                ?? "Its saved memory was deleted from \(image.storage(servers)).")
+        guard case .deletingSavedState(let savedState, _) = phase else { return step }
+        step.forgetSavedState(
+            failure.map { "The file with its saved memory could not be deleted from \(savedState.storage(servers)). Reason: \($0)" }
+                ?? "Its saved memory was deleted from \(savedState.storage(servers)).")
         return step
     }
 
-    /// Gives up an image that a server had to delete, because that server will not do it any more.
+    /// Gives up a saved state that a server had to delete, because that server will not do it any more.
     ///
     /// - Parameter event: the reason, after the server's name.
-    package func leaveImage(_ event: String, _ servers: ServerDirectory) -> MachineStep {
+    package func leaveSavedState(_ event: String, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
-        guard case .deletingImage(let image, _) = phase else { return step }
-        step.forgetImage(
+        guard case .deletingSavedState(let savedState, _) = phase else { return step }
+        step.forgetSavedState(
             """
-            The file with its saved memory might still be on \(image.storage(servers)). Server \(servers[image.server].name) \(event) \
+            The file with its saved memory might still be on \(savedState.storage(servers)). Server \(servers[savedState.server].name) \(event) \
             before it could delete that file.
             """
         )
@@ -78,37 +78,37 @@ extension VirtualMachine {
 
     /// Asks the guest to shut down or reboot, once for each task. Destroys the domain on a forced stop, or when the guest's time is up.
     func nextEndStep(
-        _ manner: EndManner, by request: DomainOperation, of domain: DomainReport, _ attempts: Attempts, _ agent: AgentView
+        _ mode: ShutdownMode, by request: DomainOperation, of domain: DomainReport, _ attempts: Attempts, _ agent: AgentView
     ) -> NextStep {
         let destruction = DomainOperation.destroy(domain: domain.domain)
-        guard manner != .destroy else { return insist(on: destruction, attempts, agent) }
+        guard mode != .destroy else { return insist(on: destruction, attempts, agent) }
         guard let asked = attempts.requestToEnd, asked.task == task else { return .perform(request, for: task) }
-        if case .askThenDestroy(let patience) = manner {
-            return agent.now - asked.began >= patience ? insist(on: destruction, attempts, agent) : .wait
+        if case .askThenDestroy(let timeout) = mode {
+            return agent.now - asked.began >= timeout ? insist(on: destruction, attempts, agent) : .wait
         }
         guard let failure = asked.failure, let task else { return .wait }
         return .report(.failed(task, cause: failure))
     }
 
-    /// Deletes the discarded image that this server wrote.
-    package func nextImageStep(_ attempts: Attempts, _ agent: AgentView) -> NextStep {
-        guard case .deletingImage(let image, _) = phase else { return .wait }
-        guard let attempt = attempts[.removeImage] else {
-            return .perform(.removeImage(DomainImage(image, of: id, named: name, pool: agent.pool)))
+    /// Deletes the discarded saved state that this server wrote.
+    package func nextSavedStateStep(_ attempts: Attempts, _ agent: AgentView) -> NextStep {
+        guard case .deletingSavedState(let savedState, _) = phase else { return .wait }
+        guard let attempt = attempts[.removeSavedState] else {
+            return .perform(.removeSavedState(SavedStateLocation(savedState, of: id, named: name, pool: agent.pool)))
         }
         guard attempt.result != nil else { return .wait }
-        return NextStep(report: .imageDeleted(failure: attempt.failure))
+        return NextStep(report: .savedStateDeleted(failure: attempt.failure))
     }
 }
 
 extension MachineStep {
-    /// Makes the server that wrote an image delete it. After that the machine is powered off.
-    mutating func discard(_ image: SuspendedImage, _ task: TaskID) {
-        machine.phase = .deletingImage(image, task)
-        let server = servers[image.server]
+    /// Makes the server that wrote a saved state delete it. After that the machine is powered off.
+    mutating func discard(_ savedState: SavedState, _ task: TaskID) {
+        machine.phase = .deletingSavedState(savedState, task)
+        let server = servers[savedState.server]
         guard server.isHeard else {
-            return forgetImage(
-                "Its saved memory could not be deleted from \(image.storage(servers)), because server \(server.name) is unreachable."
+            return forgetSavedState(
+                "Its saved memory could not be deleted from \(savedState.storage(servers)), because server \(server.name) is unreachable."
             )
         }
         explain(
@@ -119,40 +119,40 @@ extension MachineStep {
 
     /// Ends the stop of a suspended machine.
     ///
-    /// - Parameter fate: a sentence about the memory image.
-    fileprivate mutating func forgetImage(_ fate: String) {
+    /// - Parameter fate: a sentence about the saved state.
+    fileprivate mutating func forgetSavedState(_ fate: String) {
         let result = "was stopped, and can no longer be resumed. \(fate)"
         endTask(.done, cause: "The suspended virtual machine \(result)")
         machine.phase = .off(.stopped)
         explain("The suspended virtual machine \(result)", isNoted: false)
-        note(.machineImageDiscarded, "The suspended virtual machine \(machine.name) \(result)")
+        note(.machineSavedStateDiscarded, "The suspended virtual machine \(machine.name) \(result)")
     }
 }
 
 extension MachinePlacement {
-    /// Whether a stop without force would lose the guest's memory, because it is in an image or on its way there or back.
-    fileprivate var isImageNeeded: Bool {
+    /// Whether a stop without force would lose the guest's memory, because it is in a saved state or on its way there or back.
+    fileprivate var isSavedStateNeeded: Bool {
         switch order?.action {
         case .suspend: true
-        // An order without a task is a cancelled resume, which gives the image back.
-        case .stop: order?.task == nil && image != nil
-        default: image != nil
+        // An order without a task is a cancelled resume, which gives the saved state back.
+        case .stop: order?.task == nil && savedState != nil
+        default: savedState != nil
         }
     }
 }
 
-extension EndManner {
+extension ShutdownMode {
     /// Whether a stop that is under way does what a new one asks for.
-    fileprivate func covers(_ new: EndManner) -> Bool { self == new || self == .destroy && new == .ask }
+    fileprivate func covers(_ new: ShutdownMode) -> Bool { self == new || self == .destroy && new == .ask }
 
     /// The words after "will be".
     fileprivate func words(_ done: String, on server: String) -> String {
         switch self {
         case .ask: "\(done) on server \(server)"
         case .destroy: "\(done) by force on server \(server)"
-        case .askThenDestroy(let patience):
+        case .askThenDestroy(let timeout):
             """
-            \(done) on server \(server). If the guest has not shut down after \(patience.components.seconds) s, it will be \(done) \
+            \(done) on server \(server). If the guest has not shut down after \(timeout.components.seconds) s, it will be \(done) \
             by force
             """
         }

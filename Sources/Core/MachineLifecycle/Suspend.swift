@@ -1,28 +1,29 @@
 package import PoolModel
 
-// Suspend to an image. Resume is a start (Start.swift); a forced stop discards the image (Stop.swift).
+// Suspend to a saved state. Resume is a start (Start.swift); a forced stop discards the saved state (Stop.swift).
 extension VirtualMachine {
-    /// - Parameter image: the place for its memory.
-    package func suspend(to image: SuspendedImage, task: TaskID, _ servers: ServerDirectory) throws(Refused) -> MachineStep {
+    /// - Parameter saved state: the place for its memory.
+    package func suspend(to savedState: SavedState, task: TaskID, _ servers: ServerDirectory) throws(Refused) -> MachineStep {
         try requireDevicesAtRest("suspend the machine")
-        // This applies also to a resize whose task has ended. Otherwise the image would not have the size of the resumed machine.
+        // This applies also to a resize whose task has ended. Otherwise the saved state would not have the size of the resumed machine.
         guard placement?.formerSize == nil else {
             throw Refused(
                 .machineStateForbids,
                 "Virtual machine \(name) cannot be suspended while its memory or CPUs are being changed. \(adviceToWait), then try again.")
         }
         var step = MachineStep(self, servers)
-        step.order(.suspend(image, isWhole: false), .suspend, task, doing: "saving the guest's memory", done: "suspended")
-        step.note(.machineSuspending, "Virtual machine \(name) will be suspended. Its memory will be saved on \(image.words(servers)).")
+        step.order(.suspend(savedState, isWhole: false), .suspend, task, doing: "saving the guest's memory", done: "suspended")
+        step.note(
+            .machineSuspending, "Virtual machine \(name) will be suspended. Its memory will be saved on \(savedState.words(servers)).")
         return step
     }
 
-    /// Takes the report that its memory is in its image, complete and durable. Its domain is destroyed after that.
+    /// Takes the report that its memory is in its saved state, complete and durable. Its domain is destroyed after that.
     package func suspended(_ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         _ = step.adopt()
-        guard case .suspend(let image, isWhole: false)? = step.machine.placement?.order?.action else { return step }
-        step.machine.placement?.order?.action = .suspend(image, isWhole: true)
+        guard case .suspend(let savedState, isWhole: false)? = step.machine.placement?.order?.action else { return step }
+        step.machine.placement?.order?.action = .suspend(savedState, isWhole: true)
         if step.server.isHeard { step.explain("The guest's memory was saved. The Xen domain is now being destroyed.") }
         return step
     }
@@ -31,18 +32,18 @@ extension VirtualMachine {
 
     /// Suspends the running guest, once for each task.
     func nextSuspendStep(_ domain: DomainReport, _ attempts: Attempts, _ agent: AgentView) -> NextStep {
-        guard let task, case .suspend(let image, let isWhole)? = placement?.order?.action else { return .wait }
-        // The guest has continued, so nobody may resume from its image.
+        guard let task, case .suspend(let savedState, let isWhole)? = placement?.order?.action else { return .wait }
+        // The guest has continued, so nobody may resume from its saved state.
         if isWhole { return .report(.failed(task, cause: "The guest woke up unexpectedly after its memory was saved.")) }
-        let file = DomainImage(image, of: id, named: name, pool: agent.pool)
+        let file = SavedStateLocation(savedState, of: id, named: name, pool: agent.pool)
         return once(
             .suspend(domain: domain.domain, to: file), attempts,
             otherwise: "The hypervisor reported no error, but it did not suspend the guest.")
     }
 
-    /// The domain is suspended for its image or for a migration, or because one of the two was given up.
+    /// The domain is suspended for its saved state or for a migration, or because one of the two was given up.
     ///
-    /// It is destroyed only after the log has its image. If the log wants no image, the guest resumes.
+    /// It is destroyed only after the log has its saved state. If the log wants no saved state, the guest resumes.
     func nextStepOfSuspended(
         _ domain: DomainReport, _ placement: MachinePlacement, _ attempts: Attempts, _ agent: AgentView
     ) -> NextStep {
@@ -50,10 +51,10 @@ extension VirtualMachine {
         // Its guest cannot resume: it is lost.
         if attempts[.unsuspend]?.failure != nil { return insist(on: destruction, attempts, agent) }
         switch placement.order?.action {
-        case .stop(.destroy, _), .stop(_, image: .some), .suspend(_, isWhole: true): return insist(on: destruction, attempts, agent)
+        case .stop(.destroy, _), .stop(_, savedState: .some), .suspend(_, isWhole: true): return insist(on: destruction, attempts, agent)
         case .migrate: return nextStepOfSent(attempts)
         case .suspend:
-            // A restarted agent asks again, because the hypervisor knows whether the image is complete.
+            // A restarted agent asks again, because the hypervisor knows whether the saved state is complete.
             guard let attempt = attempts[.suspend], attempt.task == task, attempt.failure == nil else {
                 return nextSuspendStep(domain, attempts, agent)
             }
@@ -64,13 +65,13 @@ extension VirtualMachine {
     }
 }
 
-extension SuspendedImage {
-    /// The place of the image, within a sentence.
+extension SavedState {
+    /// The place of the saved state, within a sentence.
     package func words(_ servers: ServerDirectory) -> String {
         storage(servers) + (root == nil ? ". Only that server can resume the guest" : "")
     }
 
-    /// The storage of the image, within a sentence.
+    /// The storage of the saved state, within a sentence.
     func storage(_ servers: ServerDirectory) -> String {
         root.map { "the shared storage \($0)" } ?? "the local disk of server \(servers[server].name)"
     }

@@ -141,10 +141,10 @@ package struct DiskHolder: Hashable, Sendable {
 }
 
 extension PlacementRefusal {
-    /// Returns the cure for an operator, with a working command in the last sentence. Nil if the reason says enough.
+    /// Returns the remedy for an operator, with a working command in the last sentence. Nil if the reason says enough.
     ///
     /// - Parameter machine: the refused machine.
-    package func cure(for machine: VirtualMachineName) -> String? {
+    package func remedy(for machine: VirtualMachineName) -> String? {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
@@ -173,7 +173,7 @@ extension PlacementRefusal {
                 On server \(copy.name), \(machine) is running outside the pool's control. Run `xl shutdown \(copy.domain)` there, then try \
                 again.
                 """
-        case .volumeIncomplete(let volume, let defect): return defect.cure(for: volume)
+        case .volumeIncomplete(let volume, let defect): return defect.remedy(for: volume)
         case .repositoryNotSeen(let repository, _):
             return """
                 Mount or connect the repository's storage. \

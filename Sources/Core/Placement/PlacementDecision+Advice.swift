@@ -11,37 +11,41 @@ extension PlacementDecision {
     ///   - status: the machine's status. It decides which settings the operator can change now.
     ///   - source: the server that the machine would leave.
     ///   - target: the server that the operator has requested.
-    package func cure(
+    package func remedy(
         for machine: VirtualMachineName, status: MachineStatus = .poweredOff, source: ServerID? = nil, target: ServerID? = nil
     ) -> String {
-        let refused = obstacles(source: source, target: target)
+        let refused = blockedReasons(source: source, target: target)
         // If only one server has the disks or the memory image, then the obstacle of that server counts.
         for (_, refusal) in refused {
             guard let there = refused.first(where: { $0.server == refusal.onlyServer }) else { continue }
             // The server may never return. Then the operator needs the other ways out.
-            if there.refusal == .dead, let cure = refusal.cure(for: machine) ?? refusal.cure(on: there.server, for: machine, status) {
-                return cure
+            if there.refusal == .dead, let remedy = refusal.remedy(for: machine) ?? refusal.remedy(on: there.server, for: machine, status) {
+                return remedy
             }
-            if let cure = there.refusal.cure(on: there.server, for: machine, status) ?? there.refusal.cure(for: machine) { return cure }
+            if let remedy = there.refusal.remedy(on: there.server, for: machine, status) ?? there.refusal.remedy(for: machine) {
+                return remedy
+            }
         }
         // Disks come first, because they also keep the machine from other servers.
-        for (_, refusal) in refused { if let cure = refusal.cure(for: machine) { return cure } }
+        for (_, refusal) in refused { if let remedy = refusal.remedy(for: machine) { return remedy } }
 
-        let cure = refused.sorted { ($0.refusal.rank, $0.refusal.shortage, $0.server) < ($1.refusal.rank, $1.refusal.shortage, $1.server) }
-            .lazy.compactMap { $0.refusal.cure(on: $0.server, for: machine, status) }.first
+        let remedy = refused.sorted {
+            ($0.refusal.rank, $0.refusal.shortage, $0.server) < ($1.refusal.rank, $1.refusal.shortage, $1.server)
+        }
+        .lazy.compactMap { $0.refusal.remedy(on: $0.server, for: machine, status) }.first
         guard refused.contains(where: { $0.refusal == .notPreferred }) else {
-            return cure ?? "Add another server to the pool. To create a join token for the new server, run `ovm pool token create`."
+            return remedy ?? "Add another server to the pool. To create a join token for the new server, run `ovm pool token create`."
         }
         let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
         // The other advice may discard the memory image. A suspended machine gets it only when all servers are allowed.
-        guard let cure, status != .suspended else {
+        guard let remedy, status != .suspended else {
             return "Clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
         }
-        return "\(cure) You can also clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
+        return "\(remedy) You can also clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
     }
 
     /// Returns the refusals that the advice can be about.
-    private func obstacles(source: ServerID?, target: ServerID?) -> [Refused] {
+    private func blockedReasons(source: ServerID?, target: ServerID?) -> [Refused] {
         // An obstacle of the source does not hinder a migration. The source is often in maintenance, and must stay so.
         let others = verdicts.filter { $0.server != source }
         // Nothing can make a server without the role suitable.
@@ -57,7 +61,7 @@ extension PlacementRefusal {
     fileprivate var onlyServer: ServerName? {
         switch self {
         case .diskElsewhere(_, let server): server
-        case .imageNotReached(let image) where image.root == nil: image.name
+        case .savedStateNotReached(let image) where image.root == nil: image.name
         default: nil
         }
     }
@@ -68,7 +72,7 @@ extension PlacementRefusal {
         case .inMaintenance: 0
         case .notEnoughMemory, .notEnoughProcessors, .notEnoughNetwork, .notEnoughDisk: 1
         case .brokenRule: 2
-        case .imageNotReached: 3
+        case .savedStateNotReached: 3
         case .stopped, .joining, .lost, .dead: 4
         case .withoutRole: 6
         default: 5
@@ -85,7 +89,7 @@ extension PlacementRefusal {
     }
 
     /// Returns the advice that makes this server suitable. Nil if the obstacle is not the server's.
-    fileprivate func cure(on server: ServerName, for machine: VirtualMachineName, _ status: MachineStatus) -> String? {
+    fileprivate func remedy(on server: ServerName, for machine: VirtualMachineName, _ status: MachineStatus) -> String? {
         let isSuspended = status == .suspended
         let discard = "Or discard the machine's saved memory with a forced stop (`ovm vm stop \(machine) --force`), then start the machine."
         let makeRoom = "Stop other virtual machines on server \(server)"
@@ -98,7 +102,7 @@ extension PlacementRefusal {
         switch self {
         case .inMaintenance:
             return "An account with the role `manager` can take \(server) out of maintenance: `ovm server maintenance off \(server)`."
-        case .imageNotReached(let image):
+        case .savedStateNotReached(let image):
             let advice = image.root.map { "Mount \($0) on a running server" } ?? "Bring server \(image.name) back into service"
             return "\(advice). \(discard)"
         case .notEnoughMemory: return makeRoom + orResize("less memory", "--memory SIZE")
@@ -106,7 +110,7 @@ extension PlacementRefusal {
         case .notEnoughNetwork: return makeRoom + orEdit("lower the `rate` of the network interfaces")
         case .notEnoughDisk: return "Add local storage to server \(server), or use smaller disks."
         case .brokenRule(let conflict):
-            return conflict.cure ?? "Ask someone with the role `manager` to find the rule (`ovm rule ls`) and change it."
+            return conflict.remedy ?? "Ask someone with the role `manager` to find the rule (`ovm rule ls`) and change it."
         case .stopped: return "Start the agent on server \(server): `systemctl start ovm-agent`."
         case .joining: return "Try again when server \(server) has joined. `ovm server ls` shows its status."
         case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."

@@ -69,7 +69,7 @@ package enum PlacementRefusalType: String, Hashable, Sendable, CaseIterable {
     case joining
     case dead
     case withoutRole = "without-role"
-    case imageNotReached = "image-not-reached"
+    case savedStateNotReached = "image-not-reached"
     case runsThere = "runs-there"
     case hypervisorOlder = "hypervisor-older"
     case processorDiffers = "processor-differs"
@@ -102,7 +102,7 @@ package enum PlacementRefusal: Hashable, Sendable {
     case dead
     case withoutRole
     /// The server cannot read the image from which the machine resumes.
-    case imageNotReached(ImagePlace)
+    case savedStateNotReached(SavedStatePlace)
     /// The guest may use features that the server's CPUs lack.
     case processorDiffers(ProcessorGap, from: ServerName)
     /// The machine cannot migrate to the server on which it runs.
@@ -144,7 +144,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .joining: .joining
         case .dead: .dead
         case .withoutRole: .withoutRole
-        case .imageNotReached: .imageNotReached
+        case .savedStateNotReached: .savedStateNotReached
         case .processorDiffers: .processorDiffers
         case .runsThere: .runsThere
         case .hypervisorOlder: .hypervisorOlder
@@ -192,7 +192,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .joining: "is still joining the pool"
         case .dead: "was declared dead"
         case .withoutRole: "does not have the role `vm`"
-        case .imageNotReached(let image):
+        case .savedStateNotReached(let image):
             image.root.map { "does not have the shared storage \($0), which holds the saved memory" }
                 ?? "cannot read the machine's saved memory, which is on the local disk of server \(image.name)"
         case .processorDiffers(let gap, let server): Self.words(gap, server)

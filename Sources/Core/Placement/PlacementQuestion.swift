@@ -87,8 +87,8 @@ package struct PlacementQuestion: Hashable, Sendable {
     package let rules: [PlacementRule]
     /// An unmanaged domain of the machine. If there is one, no server may start the machine.
     package let sighting: MachineSighting?
-    /// The place of the image from which the machine resumes. Nil if the machine boots.
-    package let image: ImagePlace?
+    /// The place of the saved state from which the machine resumes. Nil if the machine boots.
+    package let savedState: SavedStatePlace?
     /// The place from which the machine migrates. Nil if the machine starts.
     package let move: MovePlace?
     /// The facts about the machine's disks.
@@ -100,7 +100,7 @@ package struct PlacementQuestion: Hashable, Sendable {
     package init(
         requirements: MachineRequirements, preferredServers: [ServerID], candidates: [PlacementCandidate], overcommitRatio: Int,
         leftOut: [ServerID] = [], rules: [PlacementRule] = [], sighting: MachineSighting? = nil,
-        image: ImagePlace? = nil, move: MovePlace? = nil, disks: DiskSituation = DiskSituation()
+        savedState: SavedStatePlace? = nil, move: MovePlace? = nil, disks: DiskSituation = DiskSituation()
     ) {
         self.requirements = requirements
         self.preferredServers = preferredServers
@@ -111,7 +111,7 @@ package struct PlacementQuestion: Hashable, Sendable {
         self.leftOut = leftOut
         self.rules = rules.map { $0.leavingOut(leftOut) }.sorted { $0.name < $1.name }
         self.sighting = sighting
-        self.image = image
+        self.savedState = savedState
         self.move = move
         self.disks = disks
         network = NetworkNeeds(requirements.interfaces)
@@ -166,16 +166,16 @@ extension ServerFacts {
     }
 }
 
-/// The place of the image of a suspended machine's memory.
-package struct ImagePlace: Hashable, Sendable {
-    /// The server that wrote the image.
+/// The place of a suspended machine's saved state.
+package struct SavedStatePlace: Hashable, Sendable {
+    /// The server that wrote the saved state.
     package let server: ServerID
     package let name: ServerName
-    /// The shared storage root that contains the image. Nil if the image is on that server's own disk.
+    /// The shared storage root that contains the saved state. Nil if the saved state is on that server's own disk.
     package let root: String?
     /// The CPUs on which the guest ran. Nil if they are unknown.
     package let processor: ProcessorFacts?
-    /// The version of Xen that this server has now. The image is from this version or an older one. Nil if it is unknown.
+    /// The version of Xen that this server has now. The saved state is from this version or an older one. Nil if it is unknown.
     package let hypervisor: String?
 
     package init(server: ServerID, name: ServerName, root: String?, processor: ProcessorFacts? = nil, hypervisor: String? = nil) {
@@ -186,10 +186,10 @@ package struct ImagePlace: Hashable, Sendable {
         self.hypervisor = hypervisor
     }
 
-    /// Returns the reason why a server cannot resume the machine from this image. Nil if no reason is known.
+    /// Returns the reason why a server cannot resume the machine from this saved state. Nil if no reason is known.
     func refusal(of candidate: ServerID, _ facts: ServerFacts) -> PlacementRefusal? {
-        guard candidate != server else { return root == nil || isReached(facts) ? nil : .imageNotReached(self) }
-        guard isReached(facts) else { return .imageNotReached(self) }
+        guard candidate != server else { return root == nil || isReached(facts) ? nil : .savedStateNotReached(self) }
+        guard isReached(facts) else { return .savedStateNotReached(self) }
         if let hypervisor, let refusal = facts.refusalOfGuest(fromXen: hypervisor, on: name) { return refusal }
         // A resumed guest keeps using the CPU features that it found at boot.
         guard let processor, let other = facts.processor, let gap = processor.gap(to: other) else { return nil }

@@ -90,7 +90,7 @@ package struct RuleConflict: Hashable, Sendable {
     }
 
     /// The command that lifts the refusal. Nil if the reader may not see the rule.
-    package var cure: String? { rule.map { "To allow an exception, make the rule soft: `ovm rule set \($0) --soft`." } }
+    package var remedy: String? { rule.map { "To allow an exception, make the rule soft: `ovm rule set \($0) --soft`." } }
 
     /// The broken soft rule and the reason, as a text that follows "breaks".
     package var breach: String {

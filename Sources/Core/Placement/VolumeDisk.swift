@@ -64,7 +64,7 @@ extension VolumeDefect {
     }
 
     /// The advice to an operator, with a working command.
-    func cure(for volume: VolumeName) -> String {
+    func remedy(for volume: VolumeName) -> String {
         switch self {
         case .unfinished(let task): "Wait until the disk is ready: `ovm task watch \(task)`."
         case .copying(let task): "Wait until the copy is complete: `ovm task watch \(task)`."

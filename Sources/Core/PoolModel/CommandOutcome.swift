@@ -17,7 +17,7 @@ package enum CommandResult: Hashable, Sendable {
     case rule(RuleID)
 }
 
-/// The reason for a refusal: a stable word for programs, and a message for people with one sentence of cause and one of cure.
+/// The reason for a refusal: a stable word for programs, and a message for people with one sentence of cause and one of remedy.
 package struct PoolRefusal: Hashable, Sendable {
     package let type: PoolRefusalType
     package let message: String

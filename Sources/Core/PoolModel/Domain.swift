@@ -15,8 +15,8 @@ package struct DomainOwnership: Hashable, Sendable {
 package enum DomainState: Hashable, Sendable {
     case running
     case paused
-    /// The agent suspended the guest. The guest's memory is in an image, or is being written to one. The guest runs again only if the agent
-    /// resumes it.
+    /// The agent suspended the guest. The guest's memory is in a saved state, or is being written to one. The guest runs again only if the
+    /// agent resumes it.
     case suspended
     /// The guest has ended. The domain keeps its memory until it is destroyed.
     case ended(DomainEnd)
@@ -65,32 +65,32 @@ package struct DomainSpecification: Hashable, Sendable {
     /// The vm.cfg text as the pool stores it. `requirements` overrides its memory and virtual CPUs.
     package let configuration: String
     package let requirements: MachineRequirements
-    /// The image from which the guest resumes. Nil for a guest that boots.
-    package let image: DomainImage?
+    /// The saved state from which the guest resumes. Nil for a guest that boots.
+    package let savedState: SavedStateLocation?
     /// The devices and folders that are released to users. A link in them must not lead to other files.
-    package let releasedPaths: [String]
+    package let allowedDiskPaths: [String]
 
-    /// Whether this domain makes the image of placement `epoch` obsolete. It does if it belongs to a later placement and does not start
-    /// from that image.
-    package func outdates(_ epoch: PlacementEpoch) -> Bool { epoch < ownership.epoch && epoch != image?.epoch }
+    /// Whether this domain makes the saved state of placement `epoch` obsolete. It does if it belongs to a later placement and does not
+    /// start from that saved state.
+    package func outdates(_ epoch: PlacementEpoch) -> Bool { epoch < ownership.epoch && epoch != savedState?.epoch }
 
     package init(
         ownership: DomainOwnership, name: VirtualMachineName, uuid: UniqueIdentifier, configuration: String,
-        requirements: MachineRequirements, image: DomainImage? = nil, releasedPaths: [String] = []
+        requirements: MachineRequirements, savedState: SavedStateLocation? = nil, allowedDiskPaths: [String] = []
     ) {
         self.ownership = ownership
         self.name = name
         self.uuid = uuid
         self.configuration = configuration
         self.requirements = requirements
-        self.image = image
-        self.releasedPaths = releasedPaths
+        self.savedState = savedState
+        self.allowedDiskPaths = allowedDiskPaths
     }
 }
 
 /// The file with a domain's memory.
-package struct DomainImage: Hashable, Sendable {
-    /// The shared storage root that contains the file. Nil if the file is in the server's own folder for images.
+package struct SavedStateLocation: Hashable, Sendable {
+    /// The shared storage root that contains the file. Nil if the file is in the server's own folder for saved states.
     package let root: String?
     package let pool: PoolID
     /// The name and number of the machine: `web01-7` for the machine with number 7.
@@ -98,7 +98,7 @@ package struct DomainImage: Hashable, Sendable {
     /// The placement that wrote the file.
     package let epoch: PlacementEpoch
 
-    /// The folder of a shared storage root that has the images.
+    /// The folder of a shared storage root that has the saved states.
     package static let folderInRoot = "suspended"
 
     package init(root: String?, pool: PoolID, stem: String, epoch: PlacementEpoch) {
@@ -108,11 +108,11 @@ package struct DomainImage: Hashable, Sendable {
         self.epoch = epoch
     }
 
-    package init(_ image: SuspendedImage, of machine: VirtualMachineID, named name: VirtualMachineName, pool: PoolID) {
-        self.init(root: image.root, pool: pool, stem: Self.stem(of: machine, named: name), epoch: image.epoch)
+    package init(_ savedState: SavedState, of machine: VirtualMachineID, named name: VirtualMachineName, pool: PoolID) {
+        self.init(root: savedState.root, pool: pool, stem: Self.stem(of: machine, named: name), epoch: savedState.epoch)
     }
 
-    /// Returns the beginning of the names of all images of a machine.
+    /// Returns the beginning of the names of all saved states of a machine.
     package static func stem(of machine: VirtualMachineID, named name: VirtualMachineName) -> String { "\(name)-\(machine)" }
 
     /// The machine's name, as the stem has it.
@@ -124,22 +124,22 @@ package struct DomainImage: Hashable, Sendable {
     /// Returns the folder of the file, below its storage root or in the server's own folder. The path contains the pool, because two pools
     /// may share a storage.
     package func folder(own: String) -> String { "\(root.map { "\($0 == "/" ? "" : $0)/\(Self.folderInRoot)" } ?? own)/\(pool)" }
-    package func path(own: String) -> String { "\(folder(own: own))/\(name).image" }
+    package func path(own: String) -> String { "\(folder(own: own))/\(name).savedState" }
 
-    /// Returns the placement that wrote the file. Nil if the file is not an image of the machine with this stem.
+    /// Returns the placement that wrote the file. Nil if the file is not a saved state of the machine with this stem.
     package static func epoch(ofFile name: Substring, stem: String) -> PlacementEpoch? {
-        guard name.hasPrefix(stem + "-"), name.hasSuffix(".image"), name.utf8.count > stem.utf8.count + 7 else { return nil }
+        guard name.hasPrefix(stem + "-"), name.hasSuffix(".savedState"), name.utf8.count > stem.utf8.count + 7 else { return nil }
         return UInt64(name.dropFirst(stem.count + 1).dropLast(6)).map { PlacementEpoch($0) }
     }
 }
 
 /// An operation that the hypervisor carries out.
 package enum DomainOperation: Hashable, Sendable {
-    /// Builds the domain and leaves it paused, so that the agent can check its lease before the domain runs. If there is an image, the
-    /// memory is read from it. The image stays.
+    /// Builds the domain and leaves it paused, so that the agent can check its lease before the domain runs. If there is a saved state, the
+    /// memory is read from it. The saved state stays.
     case createPaused(DomainSpecification)
-    /// Lets the domain run. The image from which it was built is durably removed first. So no second domain can resume from the image, even
-    /// if this operation fails or its result is lost.
+    /// Lets the domain run. The saved state from which it was built is durably removed first. So no second domain can resume from the saved
+    /// state, even if this operation fails or its result is lost.
     case unpause(domain: UInt32)
     case pause(domain: UInt32)
     /// Asks the guest to power off.
@@ -149,19 +149,19 @@ package enum DomainOperation: Hashable, Sendable {
     /// Changes a domain's memory and its number of virtual CPUs, within its maximum.
     case resize(domain: UInt32, memory: Mebibytes, virtualCPUs: Int)
     /// Attaches or detaches a disk or an interface, or changes a drive's medium. The operation succeeds if the device already is in the
-    /// wanted state. The paths are those of `DomainSpecification.releasedPaths`.
-    case changeDevice(domain: UInt32, DeviceOperation, releasedPaths: [String] = [])
+    /// wanted state. The paths are those of `DomainSpecification.allowedDiskPaths`.
+    case changeDevice(domain: UInt32, DeviceOperation, allowedDiskPaths: [String] = [])
     case destroy(domain: UInt32)
     /// Writes the memory of a domain whose guest has ended to a file on the server. A second request for the same domain returns the
     /// existing file.
     case dumpCore(domain: UInt32)
-    /// Suspends the guest and writes its memory to the image, complete and durable. The domain stays, suspended. If the write fails, the
-    /// guest resumes. A second request does nothing if the domain is suspended and its image is complete.
-    case suspend(domain: UInt32, to: DomainImage)
-    /// Removes the image of a suspended domain, if there is one, then resumes the guest.
+    /// Suspends the guest and writes its memory to the saved state, complete and durable. The domain stays, suspended. If the write fails,
+    /// the guest resumes. A second request does nothing if the domain is suspended and its saved state is complete.
+    case suspend(domain: UInt32, to: SavedStateLocation)
+    /// Removes the saved state of a suspended domain, if there is one, then resumes the guest.
     case unsuspend(domain: UInt32)
-    /// Removes an image, if there is one.
-    case removeImage(DomainImage)
+    /// Removes a saved state, if there is one.
+    case removeSavedState(SavedStateLocation)
     /// Sends the memory of a domain to the receiving server, and suspends the guest at the end. After success the domain stays here,
     /// suspended. After a failure or a cancellation the domain still runs or is suspended. This server never resumes a suspended guest by
     /// itself, because the receiver may have all of its memory.

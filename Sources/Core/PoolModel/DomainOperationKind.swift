@@ -11,7 +11,7 @@ package enum DomainOperationKind: String, Hashable, Sendable, Codable, CaseItera
     case dump
     case suspend
     case unsuspend
-    case removeImage = "remove-image"
+    case removeSavedState = "remove-image"
     case send
     case receive
 }
@@ -30,7 +30,7 @@ extension DomainOperation {
         case .dumpCore: .dump
         case .suspend: .suspend
         case .unsuspend: .unsuspend
-        case .removeImage: .removeImage
+        case .removeSavedState: .removeSavedState
         case .sendDomain: .send
         case .receiveDomain: .receive
         }

@@ -21,7 +21,7 @@ package struct MachineMigration: Hashable, Sendable {
 }
 
 /// An operator's request to migrate a virtual machine.
-package struct MigrationWish: Hashable, Sendable {
+package struct MigrationRequest: Hashable, Sendable {
     /// The receiving server. Nil if Placement chooses it.
     package let target: MemberReference?
     /// The limit in MiB per second, 1 to ``mostBandwidth``. Nil means no limit.
@@ -55,7 +55,7 @@ package struct MachineLeftover: Hashable, Sendable {
 }
 
 /// The receiving server's report about a migration.
-package enum MigrationWord: Hashable, Sendable {
+package enum MigrationReport: Hashable, Sendable {
     /// The server has received the whole guest. The guest's domain is paused.
     case received
     /// The server cannot receive the guest. `cause` is a sentence.

@@ -10,7 +10,8 @@ package enum MachineObservation: Hashable, Sendable {
     /// The ended guest's memory was dumped, or cannot be dumped. The server reports this before it destroys the domain, so that the memory
     /// is not dumped twice.
     case dumped(MachineDump)
-    /// The memory is in the image, complete and durable. The domain is suspended. The server destroys it once this report is committed.
+    /// The memory is in the saved state, complete and durable. The domain is suspended. The server destroys it once this report is
+    /// committed.
     case suspended
     /// Memory and virtual CPUs match the requirements.
     case resized

@@ -2,10 +2,10 @@
 package enum MachinePhase: Hashable, Sendable {
     /// Only its disks exist.
     case off(OffReason)
-    /// Its memory is in an image. No domain exists.
-    case suspended(SuspendedImage)
-    /// A forced stop discarded the image. The server that wrote the file deletes it.
-    case deletingImage(SuspendedImage, TaskID)
+    /// Its memory is in a saved state. No domain exists.
+    case suspended(SavedState)
+    /// A forced stop discarded the saved state. The server that wrote the file deletes it.
+    case deletingSavedState(SavedState, TaskID)
     /// Bound to one server, until that server reports the end of its domain.
     case placed(MachinePlacement)
 }
@@ -26,11 +26,11 @@ package struct MachinePlacement: Hashable, Sendable {
     package var isConfirmed = true
     package var domain: DomainPhase
     /// The newest request that is not done.
-    package var order: MachineOrder?
+    package var order: PendingOperation?
     /// The size before a resize that the server has not confirmed. The larger of both sizes stays reserved, whatever the order is.
     package var formerSize: MachineSize?
 
-    package init(server: ServerID, epoch: PlacementEpoch, session: SessionNumber, domain: DomainPhase, order: MachineOrder? = nil) {
+    package init(server: ServerID, epoch: PlacementEpoch, session: SessionNumber, domain: DomainPhase, order: PendingOperation? = nil) {
         self.server = server
         self.epoch = epoch
         self.session = session
@@ -41,8 +41,8 @@ package struct MachinePlacement: Hashable, Sendable {
     /// Whether the server has reported that the domain ran. Such a placement is never started again.
     package var isStarted: Bool { if case .notStarted = domain { false } else { true } }
 
-    /// The image from which its domain is built.
-    package var image: SuspendedImage? { if case .notStarted(.image(let image)) = domain { image } else { nil } }
+    /// The saved state from which its domain is built.
+    package var savedState: SavedState? { if case .notStarted(.savedState(let savedState)) = domain { savedState } else { nil } }
 
     /// The end of its guest, if the guest ended by itself.
     package var end: MachineEnd? { if case .ended(let end) = domain { end } else { nil } }
@@ -64,12 +64,12 @@ package enum DomainOrigin: Hashable, Sendable {
     case boot
     /// A reboot, by an operator or by the guest itself.
     case restart
-    case image(SuspendedImage)
+    case savedState(SavedState)
     case migration
 }
 
 /// A request to a placed virtual machine that is not done yet.
-package struct MachineOrder: Hashable, Sendable {
+package struct PendingOperation: Hashable, Sendable {
     package var action: MachineAction
     /// Nil only after a start was cancelled. Its domain is then destroyed without a task.
     package let task: TaskID?
@@ -87,27 +87,27 @@ package enum MachineAction: Hashable, Sendable {
     /// Also the second half of a reboot or of a migration.
     case start
     /// `image` is the file of an unfinished suspend. It is deleted after the domain.
-    case stop(EndManner, image: SuspendedImage?)
-    case reboot(EndManner)
+    case stop(ShutdownMode, savedState: SavedState?)
+    case reboot(ShutdownMode)
     case pause
     case unpause
-    /// `isWhole` says that the image is complete on the disk, so that the domain can be destroyed.
-    case suspend(SuspendedImage, isWhole: Bool)
+    /// `isWhole` says that the saved state is complete on the disk, so that the domain can be destroyed.
+    case suspend(SavedState, isWhole: Bool)
     case migrate(MachineMigration)
     case resize
     indirect case changeDevice(DeviceChange)
 }
 
 /// The way to end a running guest.
-package enum EndManner: Hashable, Sendable {
+package enum ShutdownMode: Hashable, Sendable {
     /// The guest is asked to shut down, without a timeout.
     case ask
     /// The guest is asked to shut down, and its domain is destroyed after the timeout. The server counts the time from the request.
     case askThenDestroy(after: Duration)
     case destroy
 
-    package init(force: Bool, patience: Duration?) {
-        self = patience.map { .askThenDestroy(after: $0) } ?? (force ? .destroy : .ask)
+    package init(force: Bool, timeout: Duration?) {
+        self = timeout.map { .askThenDestroy(after: $0) } ?? (force ? .destroy : .ask)
     }
 }
 

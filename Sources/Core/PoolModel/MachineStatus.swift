@@ -11,11 +11,11 @@ package enum MachineStatus: String, Hashable, Sendable, CaseIterable {
     case poweredOff = "PoweredOff"
     /// Paused by an operator or by the hypervisor.
     case paused = "Paused"
-    /// Its memory is being written to an image.
+    /// Its memory is being written to a saved state.
     case suspending = "Suspending"
-    /// Its memory is in an image, and no domain of it exists.
+    /// Its memory is in a saved state, and no domain of it exists.
     case suspended = "Suspended"
-    /// Its domain is being built from the image.
+    /// Its domain is being built from the saved state.
     case resuming = "Resuming"
     /// The last operation failed. The cause says why.
     case error = "Error"
@@ -32,7 +32,7 @@ package enum MachineIntent: String, Hashable, Sendable, CaseIterable {
     case paused
     /// Stopped, then started again on the same server.
     case rebooting
-    /// The memory is in an image, and there is no domain.
+    /// The memory is in a saved state, and there is no domain.
     case suspended
 }
 
@@ -43,7 +43,7 @@ extension VirtualMachine {
         case .off(.stopped): .poweredOff
         case .off(.failed): .error
         case .suspended: .suspended
-        case .deletingImage: .shuttingDown
+        case .deletingSavedState: .shuttingDown
         case .placed(let placement):
             if placement.isConfirmed { placement.order?.status ?? status(of: placement.domain) } else { .unknown }
         }
@@ -53,7 +53,7 @@ extension VirtualMachine {
         switch domain {
         case .notStarted(.boot): .initializing
         case .notStarted(.restart): .rebooting
-        case .notStarted(.image): .resuming
+        case .notStarted(.savedState): .resuming
         case .notStarted(.migration), .halted: .migrating
         case .running: .running
         case .paused: .paused
@@ -68,7 +68,7 @@ extension VirtualMachine {
     package var intent: MachineIntent {
         switch phase {
         case .off: awaitedStart == nil ? .stopped : .running
-        case .deletingImage: .stopped
+        case .deletingSavedState: .stopped
         case .suspended: .suspended
         case .placed(let placement):
             switch placement.order?.action {
@@ -83,7 +83,7 @@ extension VirtualMachine {
     }
 }
 
-extension MachineOrder {
+extension PendingOperation {
     /// The status that the order gives its machine. Nil if the status of the domain counts.
     package var status: MachineStatus? {
         guard !isWaiting else { return nil }

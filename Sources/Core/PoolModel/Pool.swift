@@ -27,7 +27,7 @@ package struct PoolSettings: Hashable, Sendable {
     package var sharedPaths: [String] = []
     /// Devices and folders whose files accounts without the role administrator may use as disks. Absolute paths in their shortest spelling,
     /// sorted.
-    package var releasedPaths: [String] = []
+    package var allowedDiskPaths: [String] = []
     /// The index of the last change. Zero before the first change.
     package var changedAt = LogIndex.zero
 

@@ -45,14 +45,14 @@ package indirect enum PoolCommand: Hashable, Sendable {
     case hello(ServerHello)
     /// Ends a session in good order. The server's domains keep running, and the pool starts them nowhere else (fencing: RELEASED).
     case released(server: ServerID, session: SessionNumber)
-    /// Reports that the new run of a server's agent cannot open a session until an operator removes an obstacle. `obstacle` has one
-    /// sentence of cause and one of cure. The command ends the session of the previous run. Void if that session is not current.
-    case sessionBlocked(server: ServerID, session: SessionNumber, obstacle: String)
+    /// Reports that the new run of a server's agent cannot open a session until an operator removes an obstacle. `blockedReason` has one
+    /// sentence of cause and one of remedy. The command ends the session of the previous run. Void if that session is not current.
+    case sessionBlocked(server: ServerID, session: SessionNumber, blockedReason: String)
     /// The facts of a server, in its current session.
     case serverFacts(server: ServerID, session: SessionNumber, ServerFacts)
     /// Replaces the list of the server's unmanaged domains, in its current session. These are domains of the pool's machines that the pool
     /// did not request there. The list has one for each machine and is sorted by machine.
-    case strays(server: ServerID, session: SessionNumber, [StrayDomain])
+    case unmanagedDomains(server: ServerID, session: SessionNumber, [UnmanagedDomain])
     /// Reports whether the master can reach a server in its current session. Void if the session is not current.
     case reachability(server: ServerID, session: SessionNumber, isReachable: Bool)
 
@@ -62,11 +62,11 @@ package indirect enum PoolCommand: Hashable, Sendable {
     case observed(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch, MachineObservation)
     /// Reports the result of the migration attempt `epoch` from the receiving server. If that server has received the machine, this command
     /// hands the machine over, unless the attempt was abandoned before.
-    case migrationReported(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch, MigrationWord)
+    case migrationReported(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch, MigrationReport)
     /// Reports that the server has deleted the leftover of an ended migration, which had the placement `epoch`.
     case leftoverGone(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch)
-    /// Reports that the server has deleted the discarded image `epoch`, or could not delete it. `failure` is a sentence.
-    case imageRemoved(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch, failure: String?)
+    /// Reports that the server has deleted the discarded saved state `epoch`, or could not delete it. `failure` is a sentence.
+    case savedStateRemoved(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch, failure: String?)
 
     // MARK: A server's reports about the pool's storage, in its current session
 

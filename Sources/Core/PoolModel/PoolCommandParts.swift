@@ -25,7 +25,7 @@ package struct NewServer: Hashable, Sendable {
     /// `HOST:PORT` of the peer network.
     package let peerAddress: String
     /// `HOST:PORT` of the query port.
-    package let queryAddress: String
+    package let apiAddress: String
     package let roles: ServerRoles
     /// SHA-256 of the server's public key.
     package let key: SHA256Digest
@@ -35,12 +35,12 @@ package struct NewServer: Hashable, Sendable {
     package let hardware: UniqueIdentifier?
 
     package init(
-        name: ServerName, peerAddress: String, queryAddress: String, roles: ServerRoles, key: SHA256Digest, storage: UniqueIdentifier,
+        name: ServerName, peerAddress: String, apiAddress: String, roles: ServerRoles, key: SHA256Digest, storage: UniqueIdentifier,
         hardware: UniqueIdentifier? = nil
     ) {
         self.name = name
         self.peerAddress = peerAddress
-        self.queryAddress = queryAddress
+        self.apiAddress = apiAddress
         self.roles = roles
         self.key = key
         self.storage = storage
@@ -77,13 +77,14 @@ package struct ServerHello: Hashable, Sendable {
     package let agentVersion: String
     package let facts: ServerFacts
     /// The server's unmanaged domains of the pool's machines, sorted by machine.
-    package let strays: [StrayDomain]
+    package let unmanagedDomains: [UnmanagedDomain]
     /// The present addresses of the server. Nil keeps those that the pool has.
     package let addresses: ServerAddresses?
 
     package init(
         server: ServerID, session: SessionNumber, boot: UniqueIdentifier, run: UniqueIdentifier, storage: UniqueIdentifier,
-        hardware: UniqueIdentifier? = nil, formatVersion: Int, agentVersion: String, facts: ServerFacts, strays: [StrayDomain] = [],
+        hardware: UniqueIdentifier? = nil, formatVersion: Int, agentVersion: String, facts: ServerFacts,
+        unmanagedDomains: [UnmanagedDomain] = [],
         addresses: ServerAddresses? = nil
     ) {
         self.server = server
@@ -95,14 +96,14 @@ package struct ServerHello: Hashable, Sendable {
         self.formatVersion = formatVersion
         self.agentVersion = agentVersion
         self.facts = facts
-        self.strays = strays
+        self.unmanagedDomains = unmanagedDomains
         self.addresses = addresses
     }
 }
 
 /// An unmanaged domain: it belongs to a virtual machine of the pool, but no placement on its server requests it. Somebody started it
 /// without the pool, or it is a leftover.
-package struct StrayDomain: Hashable, Sendable {
+package struct UnmanagedDomain: Hashable, Sendable {
     package let machine: VirtualMachineID
     /// Xen's number for the domain. It is valid until the server reboots.
     package let domain: UInt32
@@ -271,8 +272,8 @@ package struct PoolSettingsChange: Hashable, Sendable {
     package let sharedPaths: [String]
     package let unsharedPaths: [String]
     /// Devices and folders that are released to users, and those that are withdrawn from them. Absolute paths.
-    package let releasedPaths: [String]
-    package let unreleasedPaths: [String]
+    package let allowedDiskPaths: [String]
+    package let disallowedDiskPaths: [String]
     /// Whether to set the pool's time back to the real time, after a wrong clock had put it ahead.
     package let correctsTime: Bool
     /// The servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them.
@@ -280,7 +281,7 @@ package struct PoolSettingsChange: Hashable, Sendable {
 
     package init(
         overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil, sharedPaths: [String] = [],
-        unsharedPaths: [String] = [], releasedPaths: [String] = [], unreleasedPaths: [String] = [], correctsTime: Bool = false,
+        unsharedPaths: [String] = [], allowedDiskPaths: [String] = [], disallowedDiskPaths: [String] = [], correctsTime: Bool = false,
         voters: [MemberReference]? = nil
     ) {
         self.overcommitRatio = overcommitRatio
@@ -288,8 +289,8 @@ package struct PoolSettingsChange: Hashable, Sendable {
         self.voterReplacement = voterReplacement
         self.sharedPaths = sharedPaths
         self.unsharedPaths = unsharedPaths
-        self.releasedPaths = releasedPaths
-        self.unreleasedPaths = unreleasedPaths
+        self.allowedDiskPaths = allowedDiskPaths
+        self.disallowedDiskPaths = disallowedDiskPaths
         self.correctsTime = correctsTime
         self.voters = voters
     }

@@ -135,8 +135,8 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case machineMigrated = "vm-migrated"
     /// The migration failed, and the machine stays on its server.
     case machineMigrationFailed = "vm-migration-failed"
-    /// The image of the machine's memory was discarded.
-    case machineImageDiscarded = "vm-image-discarded"
+    /// The saved state of the machine's memory was discarded.
+    case machineSavedStateDiscarded = "vm-image-discarded"
     /// Somebody opened the text console, the display or the log of the text console.
     case machineConsoleOpened = "vm-console-opened"
     /// The status of the machine has changed.

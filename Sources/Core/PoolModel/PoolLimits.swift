@@ -88,12 +88,12 @@ package enum PoolLimits {
     /// servers.
     package static let entryBytes = 512 * 1024
     /// The timeout for a guest that was asked to shut down.
-    package static let stopPatience: ClosedRange<Duration> = .seconds(1)...(.seconds(24 * 60 * 60))
+    package static let stopTimeout: ClosedRange<Duration> = .seconds(1)...(.seconds(24 * 60 * 60))
     package static let overcommitRatio = 1...64
     /// The declarations of shared storage of older versions.
     package static let sharedPaths = 64
     /// Devices and folders that are released to users.
-    package static let releasedPaths = 64
+    package static let allowedDiskPaths = 64
     /// The values of `Repository.overcommitPercent`.
     package static let overcommitPercents = 100...10_000
     package static let usualOvercommitPercent = 200

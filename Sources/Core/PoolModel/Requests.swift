@@ -17,18 +17,18 @@ package enum MachineRequest: Hashable, Sendable {
     /// The state machine chooses the server when it applies the request. So simultaneous starts never use an old state and never overcommit
     /// a server. A refusal contains the reason of every server.
     case start
-    case stop(EndManner)
+    case stop(ShutdownMode)
     /// Stops the machine and starts it again on the same server.
-    case reboot(EndManner)
+    case reboot(ShutdownMode)
     /// The virtual CPUs stop. The memory is kept.
     case pause
     case unpause
-    /// Writes the machine's memory to an image and ends its domain. The image goes to a shared storage root of the server if one has enough
-    /// space, and to the server's own disk otherwise.
+    /// Writes the machine's memory to a saved state and ends its domain. The saved state goes to a shared storage root of the server if one
+    /// has enough space, and to the server's own disk otherwise.
     case suspend
-    /// Starts a suspended machine from its image, on a server that can read the image.
+    /// Starts a suspended machine from its saved state, on a server that can read the saved state.
     case resume
-    case migrate(MigrationWish)
+    case migrate(MigrationRequest)
     case change(MachineChange)
     /// If the machine runs, this starts a task, and the configuration changes after the device. Otherwise the configuration changes at
     /// once.
@@ -96,17 +96,17 @@ package enum GroupRequest: Hashable, Sendable {
 // Requests by number, for callers that have looked the object up.
 extension PoolCommand {
     package static func startMachine(_ id: VirtualMachineID) -> PoolCommand { .machine(.numbered(id), .start) }
-    package static func stopMachine(_ id: VirtualMachineID, force: Bool, patience: Duration? = nil) -> PoolCommand {
-        .machine(.numbered(id), .stop(EndManner(force: force, patience: patience)))
+    package static func stopMachine(_ id: VirtualMachineID, force: Bool, timeout: Duration? = nil) -> PoolCommand {
+        .machine(.numbered(id), .stop(ShutdownMode(force: force, timeout: timeout)))
     }
-    package static func rebootMachine(_ id: VirtualMachineID, force: Bool, patience: Duration? = nil) -> PoolCommand {
-        .machine(.numbered(id), .reboot(EndManner(force: force, patience: patience)))
+    package static func rebootMachine(_ id: VirtualMachineID, force: Bool, timeout: Duration? = nil) -> PoolCommand {
+        .machine(.numbered(id), .reboot(ShutdownMode(force: force, timeout: timeout)))
     }
     package static func pauseMachine(_ id: VirtualMachineID) -> PoolCommand { .machine(.numbered(id), .pause) }
     package static func unpauseMachine(_ id: VirtualMachineID) -> PoolCommand { .machine(.numbered(id), .unpause) }
     package static func suspendMachine(_ id: VirtualMachineID) -> PoolCommand { .machine(.numbered(id), .suspend) }
     package static func resumeMachine(_ id: VirtualMachineID) -> PoolCommand { .machine(.numbered(id), .resume) }
-    package static func migrateMachine(_ id: VirtualMachineID, _ wish: MigrationWish) -> PoolCommand {
+    package static func migrateMachine(_ id: VirtualMachineID, _ wish: MigrationRequest) -> PoolCommand {
         .machine(.numbered(id), .migrate(wish))
     }
     package static func changeMachine(_ id: VirtualMachineID, _ change: MachineChange) -> PoolCommand {

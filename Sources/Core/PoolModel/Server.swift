@@ -3,7 +3,7 @@ package struct Server: Hashable, Sendable {
     package let id: ServerID
     package var name: ServerName
     package var peerAddress: String
-    package var queryAddress: String
+    package var apiAddress: String
     package var roles: ServerRoles
     package var key: SHA256Digest
     /// The data directory with which the server joined.
@@ -14,8 +14,8 @@ package struct Server: Hashable, Sendable {
     /// The current session. It is open unless it was released.
     package var session = SessionNumber.none
     package var isSessionOpen = false
-    /// The obstacle that keeps the agent from opening the next session: one sentence of cause, one of cure.
-    package var obstacle: String?
+    /// The obstacle that keeps the agent from opening the next session: one sentence of cause, one of remedy.
+    package var blockedReason: String?
     package var boot: UniqueIdentifier?
     package var run: UniqueIdentifier?
     /// Set if an operator declared the server dead, until it opens a session in another boot. A removed server keeps it.
@@ -25,7 +25,7 @@ package struct Server: Hashable, Sendable {
     package var isReachable = true
     package var isInMaintenance = false
     /// The unmanaged domains that the server reported last, sorted by machine. The list is kept while the server is unreachable.
-    package var strays: [StrayDomain] = []
+    package var unmanagedDomains: [UnmanagedDomain] = []
     /// Whether the server was removed. The pool keeps the name and number of a removed server, so that it never reuses the number and can
     /// inform the server.
     package var isRemoved = false
@@ -38,7 +38,7 @@ package struct Server: Hashable, Sendable {
         self.id = id
         name = server.name
         peerAddress = server.peerAddress
-        queryAddress = server.queryAddress
+        apiAddress = server.apiAddress
         roles = server.roles
         key = server.key
         storage = server.storage
@@ -61,7 +61,7 @@ extension Server {
     /// - Parameter found: the SMBIOS UUID of the machine on which the agent runs. Nil if the firmware reports none.
     package func mayRun(on found: UniqueIdentifier?) -> Bool { hardware == nil || hardware == found }
 
-    /// Returns the reason for refusing an agent on hardware to which this server is not bound: cause and cure.
+    /// Returns the reason for refusing an agent on hardware to which this server is not bound: cause and remedy.
     package func refusal(ofHardware found: UniqueIdentifier?) -> String {
         func words(_ uuid: UniqueIdentifier?) -> String { uuid.map { "the UUID \($0)" } ?? "no UUID" }
         return """
@@ -72,7 +72,7 @@ extension Server {
             """
     }
 
-    /// The reason for refusing an agent in a boot that was declared dead: cause and cure.
+    /// The reason for refusing an agent in a boot that was declared dead: cause and remedy.
     package var refusalOfDeadBoot: String {
         """
         Server \(name) was declared dead while it was still running. Each of its virtual machines may now be running twice: on \(name) and \

@@ -77,7 +77,7 @@ extension VirtualMachine {
     package var task: TaskID? {
         switch phase {
         case .placed(let placement): placement.order?.task
-        case .deletingImage(_, let task): task
+        case .deletingSavedState(_, let task): task
         case .off, .suspended: nil
         }
     }
@@ -92,24 +92,24 @@ extension VirtualMachine {
         if case .changeDevice(let change)? = placement?.order?.action { change } else { nil }
     }
 
-    /// The image of its memory, unless a placement resumes from it.
-    package var image: SuspendedImage? {
+    /// The saved state, unless a placement resumes from it.
+    package var savedState: SavedState? {
         switch phase {
-        case .suspended(let image), .deletingImage(let image, _): return image
+        case .suspended(let savedState), .deletingSavedState(let savedState, _): return savedState
         case .off: return nil
         case .placed(let placement):
             switch placement.order?.action {
-            case .suspend(let image, _): return image
-            case .stop(_, let image): return image
+            case .suspend(let savedState, _): return savedState
+            case .stop(_, let savedState): return savedState
             default: return nil
             }
         }
     }
 
     /// The way in which a stop or a reboot ends the guest. Nil without such an order.
-    package var endManner: EndManner? {
+    package var shutdownMode: ShutdownMode? {
         switch placement?.order?.action {
-        case .stop(let manner, _), .reboot(let manner): manner
+        case .stop(let mode, _), .reboot(let mode): mode
         default: nil
         }
     }
@@ -132,7 +132,7 @@ extension VirtualMachine {
     /// Whether the domain of the ended guest is kept until the guest's memory is dumped. A forced stop or reboot does not wait for the
     /// dump.
     package var isDumpAwaited: Bool {
-        guard let end = placement?.end, end.dump == nil, endManner != .destroy else { return false }
+        guard let end = placement?.end, end.dump == nil, shutdownMode != .destroy else { return false }
         return requirements.endActions.action(for: end.reason)?.isCoreDump ?? false
     }
 }

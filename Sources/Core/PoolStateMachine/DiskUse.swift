@@ -74,7 +74,7 @@ struct DiskUse {
         }
         let others = (named + resolved).lazy.compactMap { state.machines[$0] }
         guard let other = others.first(where: { $0.id != machine.id && $0.isUsingDisks }) else { return }
-        let isSeen = state.sight(beside: machine).sees(other)
+        let isSeen = state.visibility(beside: machine).sees(other)
         throw Refused(
             .volumeInUse,
             """

@@ -77,23 +77,23 @@ struct MachineReview {
     // MARK: MAC addresses
 
     private func checkAddresses(of machine: VirtualMachine, besides known: [UInt64?]) throws(Refused) {
-        let cure = "Remove `mac=` from the interface. The pool then gives it a free address."
+        let remedy = "Remove `mac=` from the interface. The pool then gives it a free address."
         var seen: Set<UInt64> = []
         for address in machine.requirements.interfaces.compactMap(\.address) {
             let text = AddressCounter.text(of: address)
             guard seen.insert(address).inserted else {
-                throw Refused(.invalidValue, "Two interfaces have the MAC address \(text). \(cure)")
+                throw Refused(.invalidValue, "Two interfaces have the MAC address \(text). \(remedy)")
             }
             guard !known.contains(address) else { continue }
             guard address != 0, address >> 48 == 0, address >> 40 & 1 == 0 else {
-                throw Refused(.invalidValue, "No single interface can have the MAC address \(text). \(cure)")
+                throw Refused(.invalidValue, "No single interface can have the MAC address \(text). \(remedy)")
             }
             // This comes before the search, so a user cannot find out the addresses of other groups.
             guard state.mayReachHosts(entry.principal) else {
-                throw Refused(.administratorNeeded, "Only an administrator may choose a MAC address, such as \(text). \(cure)")
+                throw Refused(.administratorNeeded, "Only an administrator may choose a MAC address, such as \(text). \(remedy)")
             }
             guard let other = state.machines.withAddress(address).first.flatMap({ state.machines[$0] }) else { continue }
-            throw Refused(.invalidValue, "Virtual machine \(other.name) already has the MAC address \(text). \(cure)")
+            throw Refused(.invalidValue, "Virtual machine \(other.name) already has the MAC address \(text). \(remedy)")
         }
     }
 

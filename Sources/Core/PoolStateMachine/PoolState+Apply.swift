@@ -65,9 +65,10 @@ extension PoolState {
         case .changeSettings(let change): try changeSettings(change, entry)
         case .hello(let hello): try openSession(hello, entry)
         case .released(let server, let session): try release(server, session, entry)
-        case .sessionBlocked(let server, let session, let obstacle): try blockSession(server, session, obstacle, entry)
+        case .sessionBlocked(let server, let session, let blockedReason): try blockSession(server, session, blockedReason, entry)
         case .serverFacts(let server, let session, let facts): try changeFacts(server, session, facts, entry)
-        case .strays(let server, let session, let strays): try changeStrays(server, session, strays, entry)
+        case .unmanagedDomains(let server, let session, let unmanagedDomains):
+            try changeUnmanagedDomains(server, session, unmanagedDomains, entry)
         case .reachability(let server, let session, let isReachable): try changeReachability(server, session, isReachable, entry)
         case .observed(let machine, let server, let session, let epoch, let observation):
             try observe(machine, server, session, epoch, observation, entry)
@@ -75,8 +76,8 @@ extension PoolState {
             try reportMigration(of: machine, server, session, epoch, word, entry)
         case .leftoverGone(let machine, let server, let session, let epoch):
             try forgetLeftover(of: machine, server, session, epoch, entry)
-        case .imageRemoved(let machine, let server, let session, let epoch, let failure):
-            try removedImage(of: machine, server, session, epoch, failure: failure, entry)
+        case .savedStateRemoved(let machine, let server, let session, let epoch, let failure):
+            try removedSavedState(of: machine, server, session, epoch, failure: failure, entry)
         case .addRepository(let definition): try addRepository(definition, entry)
         case .repository(let repository, let request): try carryOut(request, on: repository, entry)
         case .createVolume(let definition): try createVolume(definition, entry)
@@ -101,8 +102,8 @@ extension PoolState {
         try requireUnlocked(id, for: request)
         return switch request {
         case .start: try start(id, entry)
-        case .stop(let manner): try stop(id, manner, entry)
-        case .reboot(let manner): try reboot(id, manner, entry)
+        case .stop(let mode): try stop(id, mode, entry)
+        case .reboot(let mode): try reboot(id, mode, entry)
         case .pause: try pause(id, entry)
         case .unpause: try unpause(id, entry)
         case .suspend: try suspend(id, entry)

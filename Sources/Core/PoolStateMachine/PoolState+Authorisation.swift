@@ -109,8 +109,9 @@ extension PoolState {
         case .server, .addRepository, .repository: .manage
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
             .administer
-        case .createPool, .recoverPool, .raiseFormat, .replaceAuthority, .hello, .released, .sessionBlocked, .serverFacts, .strays,
-            .reachability, .join, .observed, .imageRemoved, .migrationReported, .leftoverGone, .storageReported, .disksResolved:
+        case .createPool, .recoverPool, .raiseFormat, .replaceAuthority, .hello, .released, .sessionBlocked, .serverFacts,
+            .unmanagedDomains,
+            .reachability, .join, .observed, .savedStateRemoved, .migrationReported, .leftoverGone, .storageReported, .disksResolved:
             nil
         }
     }
@@ -120,9 +121,9 @@ extension PoolState {
         guard let known = servers[server], !known.isRemoved else { return false }
         switch command {
         case .hello(let hello): return hello.server == server
-        case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .strays(let named, _, _),
+        case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .unmanagedDomains(let named, _, _),
             .observed(_, let named, _, _, _),
-            .imageRemoved(_, let named, _, _, _), .migrationReported(_, let named, _, _, _), .leftoverGone(_, let named, _, _),
+            .savedStateRemoved(_, let named, _, _, _), .migrationReported(_, let named, _, _, _), .leftoverGone(_, let named, _, _),
             .storageReported(_, let named, _, _, _), .disksResolved(_, let named, _):
             return named == server
         default: return false

@@ -27,7 +27,7 @@ extension PoolState {
     /// The reason why a machine is off although it should run, in one or two sentences. Nil for every other machine.
     ///
     /// - Parameter sight: the text has only names that this sight includes.
-    package func obstacle(toStarting machine: VirtualMachine, seenBy sight: Sight = .everything) -> String? {
+    package func blockedReason(toStarting machine: VirtualMachine, seenBy visibility: Visibility = .everything) -> String? {
         guard let awaited = machine.awaitedStart, machine.placement == nil else { return nil }
         guard !awaited.isGivenUp else { return machine.cause }
         if let defect = defect(ofDisksOf: machine) { return defect }
@@ -41,7 +41,7 @@ extension PoolState {
             if let copy = sightings(of: machine.id).first {
                 return "The virtual machine already runs outside the pool's control, as domain \(copy.domain) on server \(copy.name)."
             }
-            let reasons = Self.reasons(of: shown(decision, to: sight), limit: 3)
+            let reasons = Self.reasons(of: shown(decision, to: visibility), limit: 3)
             return "No server can take the virtual machine now. \(reasons)`ovm vm explain \(machine.name)` shows all servers."
         case .busy: return "The pool is starting other virtual machines first, and will start this one afterwards."
         case .ready: break
@@ -139,7 +139,7 @@ extension PoolState {
                 The pool will try again in a moment.
                 """)
         }
-        let (server, _) = try chosen(of: shown(decision, to: sight(beside: machine)), for: machine, "take")
+        let (server, _) = try chosen(of: shown(decision, to: visibility(beside: machine)), for: machine, "take")
         return begin(
             machine.start(on: server.id, because: explain(decision, beside: machine), task: newTask, isAutomatic: true, directory), entry)
     }

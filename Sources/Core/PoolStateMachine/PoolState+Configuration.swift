@@ -29,17 +29,17 @@ extension PoolState {
     /// - Parameter interfaces: those of the new configuration, with their addresses.
     func checkDomain(of machine: VirtualMachine, for change: ConfigurationChange, _ interfaces: [InterfaceRequirement]) throws(Refused) {
         try machine.requireDevicesAtRest("change the machine's configuration")
-        guard machine.placement != nil || machine.image != nil else { return }
+        guard machine.placement != nil || machine.savedState != nil else { return }
         var kept = change.requirements
         kept.interfaces = interfaces
         kept.endActions = machine.requirements.endActions
         guard change.keepsDomain, kept == machine.requirements else {
-            let cure = machine.status == .suspended ? "Resume it (`ovm vm resume \(machine.name)`), then stop it" : "Stop it first"
+            let remedy = machine.status == .suspended ? "Resume it (`ovm vm resume \(machine.name)`), then stop it" : "Stop it first"
             throw Refused(
                 .machineStateForbids,
                 """
                 Virtual machine \(machine.name) is \(machine.status.rawValue), but this configuration change is possible only while the \
-                machine is powered off. \(cure): `ovm vm stop \(machine.name)`.
+                machine is powered off. \(remedy): `ovm vm stop \(machine.name)`.
                 """)
         }
 

@@ -21,7 +21,7 @@ extension PoolState {
                 """)
         }
         guard server.death == nil else { return .none }
-        guard directory[id].isHeard || session != .none && (server.obstacle == nil || !server.isReachable) else {
+        guard directory[id].isHeard || session != .none && (server.blockedReason == nil || !server.isReachable) else {
             throw Refused(
                 .serverAlive,
                 """
@@ -47,15 +47,15 @@ extension PoolState {
         // The session is closed first: nothing that follows may wait for this server.
         servers[id]?.death = DeathDeclaration(boot: boot, ended: ended)
         servers[id]?.isSessionOpen = false
-        servers[id]?.obstacle = nil
+        servers[id]?.blockedReason = nil
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .serverDeclaredDead,
             "Server \(server.name) was declared dead. \(consequence)")
         endMigrations(with: server, event: "was declared dead", wasBooted: true, entry)
         endPlacements(on: id, "was declared dead", formerFacts: server.facts, entry)
-        leaveImages(to: id, "was declared dead", entry)
-        setStrays(of: id, to: [], entry)
+        leaveSavedStates(to: id, "was declared dead", entry)
+        setUnmanagedDomains(of: id, to: [], entry)
         endChoice(ofVoter: id, "declared dead", entry)
         moveJobs(from: id, entry)
         return .none
@@ -91,10 +91,10 @@ extension PoolState {
         }
     }
 
-    /// Ends the wait for discarded images that this server had to delete.
+    /// Ends the wait for discarded saved states that this server had to delete.
     ///
     /// - Parameter event: the reason, after the server's name.
-    mutating func leaveImages(to server: ServerID, _ event: String, _ entry: PoolEntry) {
-        for machine in imagesToRemove(by: server) { commit(machine.leaveImage(event, directory), entry) }
+    mutating func leaveSavedStates(to server: ServerID, _ event: String, _ entry: PoolEntry) {
+        for machine in savedStatesToRemove(by: server) { commit(machine.leaveSavedState(event, directory), entry) }
     }
 }

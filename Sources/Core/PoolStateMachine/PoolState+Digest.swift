@@ -60,7 +60,7 @@ extension PoolState {
         digest.add(settings.changedAt.number)
         settings.voters.forEach { digest.add($0.number) }
         digest.add(UInt64(bitPattern: settings.voterReplacement.components.seconds))
-        for (name, paths) in [("shared paths", settings.sharedPaths), ("released paths", settings.releasedPaths)] where !paths.isEmpty {
+        for (name, paths) in [("shared paths", settings.sharedPaths), ("released paths", settings.allowedDiskPaths)] where !paths.isEmpty {
             digest.add(name)
             digest.add(paths.count)
             paths.forEach { digest.add($0) }
@@ -155,7 +155,7 @@ extension Server {
         digest.add(id.number)
         digest.add(name.text)
         digest.add(peerAddress)
-        digest.add(queryAddress)
+        digest.add(apiAddress)
         digest.add(UInt64(roles.rawValue))
         digest.add(key.bytes)
         digest.add(storage)
@@ -177,9 +177,9 @@ extension Server {
             digest.add(hardware)
         }
         // Added only if there is one, for the same reason.
-        if let obstacle {
-            digest.add("obstacle")
-            digest.add(obstacle)
+        if let blockedReason {
+            digest.add("blockedReason")
+            digest.add(blockedReason)
         }
         // Added only if there is one, for the same reason.
         if let death {
@@ -192,14 +192,14 @@ extension Server {
             }
         }
         // Added only if there are any, for the same reason.
-        guard !strays.isEmpty else { return }
-        digest.add("strays")
-        digest.add(strays.count)
-        for stray in strays {
-            digest.add(stray.machine.number)
-            digest.add(UInt64(stray.domain))
-            digest.add(stray.epoch != nil)
-            digest.add(stray.epoch?.number ?? 0)
+        guard !unmanagedDomains.isEmpty else { return }
+        digest.add("unmanagedDomains")
+        digest.add(unmanagedDomains.count)
+        for unmanagedDomain in unmanagedDomains {
+            digest.add(unmanagedDomain.machine.number)
+            digest.add(UInt64(unmanagedDomain.domain))
+            digest.add(unmanagedDomain.epoch != nil)
+            digest.add(unmanagedDomain.epoch?.number ?? 0)
         }
     }
 }

@@ -9,7 +9,7 @@ extension VirtualMachine {
 
     /// The servers on which its disks are in use, including the target of a migration.
     var diskServers: [ServerID] {
-        [placement?.server ?? image?.server, migration?.target].compactMap { $0 }
+        [placement?.server ?? savedState?.server, migration?.target].compactMap { $0 }
     }
 
     /// Its disks, including those that are being attached.

@@ -55,9 +55,9 @@ extension PoolState {
     }
 
     private func requireEmpty(_ group: AccountGroup) throws(Refused) {
-        func refusal(_ kind: String, _ first: String, _ count: Int, _ cure: String) -> Refused {
+        func refusal(_ kind: String, _ first: String, _ count: Int, _ remedy: String) -> Refused {
             let names = count > 1 ? "\(first) and \(count - 1) more" : first
-            return Refused(.groupInUse, "Group \"\(group.name)\" still has \(kind): \(names). \(cure)")
+            return Refused(.groupInUse, "Group \"\(group.name)\" still has \(kind): \(names). \(remedy)")
         }
         let owned = machines.of(group.id)
         if let machine = owned.first.flatMap({ machines[$0]?.name.text }) {

@@ -43,22 +43,22 @@ extension PoolState {
                 choose (\(Self.phrases(for: settings))). Ask an administrator to make this change.
                 """)
         }
-        let released = self.settings.releasedPaths
-        let cure: String
+        let released = self.settings.allowedDiskPaths
+        let remedy: String
         if foreign.contains(where: isReleased) {
-            cure = "Choose another disk, or ask an administrator to make this change."
+            remedy = "Choose another disk, or ask an administrator to make this change."
         } else if !released.isEmpty {
-            cure = "Use a disk in \(Self.list(released)) instead, or ask an administrator to make this change."
+            remedy = "Use a disk in \(Self.list(released)) instead, or ask an administrator to make this change."
         } else if !repositories.isEmpty {
-            cure = "Create a new disk with `ovm disk create`, or ask an administrator to make this change."
+            remedy = "Create a new disk with `ovm disk create`, or ask an administrator to make this change."
         } else {
-            cure =
+            remedy =
                 """
                 Ask an administrator to add the disk for you. The administrator can also give all users access to the disk's folder (`ovm \
                 pool set --allow-disk-path FOLDER`).
                 """
         }
-        throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(cure)")
+        throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(remedy)")
     }
 
     private static func phrases(for settings: [String]) -> String {
@@ -133,11 +133,11 @@ extension PoolState {
 
     /// Refuses disks of virtual machines that the requester does not see. They may be in the same released folder.
     private func requireNoForeignDisk(_ disks: [MachineDisk], _ entry: PoolEntry) throws(Refused) {
-        let sight = sight(of: entry.principal)
+        let visibility = visibility(of: entry.principal)
         let foreign = disks.filter { disk in
             // Two machines can agree to share a disk. That needs the consent of both, so the access counts as exclusive here.
             let access = MachineDisk(disk.path, disk.access.isWritten ? .write : .read)
-            return machines.conflicting(with: access).contains { id in machines[id].map { !sight.sees($0) } ?? false }
+            return machines.conflicting(with: access).contains { id in machines[id].map { !visibility.sees($0) } ?? false }
         }
         guard !foreign.isEmpty else { return }
         throw Refused(
@@ -150,12 +150,12 @@ extension PoolState {
 
     /// Whether users may name this disk. The servers check links, because only they can see them.
     private func isReleased(_ path: String) -> Bool {
-        settings.releasedPaths.contains { StoragePath.isAt(path, orBelow: $0) } && !isImageOfMemory(path)
+        settings.allowedDiskPaths.contains { StoragePath.isAt(path, orBelow: $0) } && !isSavedState(path)
     }
 
     /// Whether the path may be in a folder in which a pool stores the memory of suspended machines. It has the secrets of all guests.
-    private func isImageOfMemory(_ path: String) -> Bool {
-        path.utf8.split(separator: UInt8(ascii: "/")).contains { $0.elementsEqual(DomainImage.folderInRoot.utf8) }
+    private func isSavedState(_ path: String) -> Bool {
+        path.utf8.split(separator: UInt8(ascii: "/")).contains { $0.elementsEqual(SavedStateLocation.folderInRoot.utf8) }
     }
 
     /// Returns texts from a request as one text of limited length.

@@ -60,7 +60,7 @@ extension PoolState {
         }
         try checkJoiner(request.server)
         let new = NewServer(
-            name: request.server.name, peerAddress: request.server.peerAddress, queryAddress: request.server.queryAddress,
+            name: request.server.name, peerAddress: request.server.peerAddress, apiAddress: request.server.apiAddress,
             roles: stored.token.roles, key: request.server.key, storage: request.server.storage, hardware: request.server.hardware)
         let id = add(new)
         tokens[request.token]?.usedBy = request.server.key
@@ -79,8 +79,8 @@ extension PoolState {
                 `ovm server remove \(joiner.name)`.
                 """)
         }
-        if let taken = active.first(where: { $0.peerAddress == joiner.peerAddress || $0.queryAddress == joiner.queryAddress }) {
-            let (address, option) = taken.peerAddress == joiner.peerAddress ? (taken.peerAddress, "address") : (taken.queryAddress, "query")
+        if let taken = active.first(where: { $0.peerAddress == joiner.peerAddress || $0.apiAddress == joiner.apiAddress }) {
+            let (address, option) = taken.peerAddress == joiner.peerAddress ? (taken.peerAddress, "address") : (taken.apiAddress, "query")
             throw Refused(.serverNameTaken, "Server \(taken.name) already uses \(address). Use another address: `--\(option) HOST:PORT`.")
         }
         if let known = active.first(where: { $0.storage == joiner.storage || $0.key == joiner.key }) {
@@ -91,7 +91,7 @@ extension PoolState {
         guard active.count < PoolLimits.servers else {
             throw Refused(.tooManyServers, "The pool has reached its limit of \(PoolLimits.servers) servers. Remove one first.")
         }
-        try check(ServerAddresses(peer: joiner.peerAddress, query: joiner.queryAddress))
+        try check(ServerAddresses(peer: joiner.peerAddress, query: joiner.apiAddress))
     }
 
     func check(_ addresses: ServerAddresses) throws(Refused) {

@@ -39,40 +39,42 @@ extension PoolState {
         }
     }
 
-    // MARK: Images
+    // MARK: Saved states
 
-    /// The machines whose discarded image this server must delete, by number.
-    package func imagesToRemove(by server: ServerID) -> [VirtualMachine] {
-        machines.withImage.compactMap { machines[$0] }.filter { machine in
-            if case .deletingImage(let image, _) = machine.phase { image.server == server } else { false }
+    /// The machines whose discarded saved state this server must delete, by number.
+    package func savedStatesToRemove(by server: ServerID) -> [VirtualMachine] {
+        machines.withSavedState.compactMap { machines[$0] }.filter { machine in
+            if case .deletingSavedState(let savedState, _) = machine.phase { savedState.server == server } else { false }
         }
     }
 
-    mutating func removedImage(
+    mutating func removedSavedState(
         of id: VirtualMachineID, _ serverID: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch, failure: String?,
         _ entry: PoolEntry
     ) throws(Refused) -> CommandResult {
         let server = try server(serverID, in: session)
         let machine = try existing(id)
-        guard case .deletingImage(let image, _) = machine.phase, image.epoch == epoch, image.server == serverID else {
+        guard case .deletingSavedState(let savedState, _) = machine.phase, savedState.epoch == epoch, savedState.server == serverID else {
             throw Refused(
                 .staleObservation,
                 """
-                Server \(server.name) sent an outdated report about the memory image of virtual machine \(machine.name). The pool ignored \
+                Server \(server.name) sent an outdated report about the saved state of virtual machine \(machine.name). The pool ignored \
                 the report. No action is needed.
                 """)
         }
-        commit(machine.imageDeleted(failure: failure.map(PoolLimits.bounded), directory), entry)
+        commit(machine.savedStateDeleted(failure: failure.map(PoolLimits.bounded), directory), entry)
         return .none
     }
 
     /// Refuses to remove a server that has the memory of suspended machines on its own disk. They could never be resumed.
-    func requireNoImages(on server: Server) throws(Refused) {
-        let held = machines.withImage.compactMap { machines[$0] }.filter { machine in
-            if case .suspended(let image) = machine.phase { image.server == server.id && image.root == nil } else { false }
+    func requireNoSavedStates(on server: Server) throws(Refused) {
+        let held = machines.withSavedState.compactMap { machines[$0] }.filter { machine in
+            if case .suspended(let savedState) = machine.phase { savedState.server == server.id && savedState.root == nil } else { false }
         }
         guard let machine = held.first else { return }
-        let images = held.count > 1 ? "images of \(held.count) suspended virtual machines, including" : "image of suspended virtual machine"
+        let savedStates =
+            held.count > 1
+            ? "saved states of \(held.count) suspended virtual machines, including" : "saved state of suspended virtual machine"
         let isHeard = directory[server.id].isHeard
         let silence = isHeard ? "" : " The server is unreachable."
         let condition = isHeard ? "" : " when the server is back"
@@ -80,7 +82,7 @@ extension PoolState {
         throw Refused(
             .serverInUse,
             """
-            Server \(server.name) cannot be removed, because its local disk holds the memory \(images) \(machine.name).\(silence) Either \
+            Server \(server.name) cannot be removed, because its local disk holds the memory \(savedStates) \(machine.name).\(silence) Either \
             resume \(target)\(condition), or discard the saved memory with a forced stop: `ovm vm stop \(machine.name) --force`.
             """)
     }

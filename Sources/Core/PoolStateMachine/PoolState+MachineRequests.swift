@@ -19,18 +19,18 @@ extension PoolState {
         return begin(machine.start(on: server.id, because: explain(decision, beside: machine), task: newTask, directory), entry)
     }
 
-    mutating func stop(_ id: VirtualMachineID, _ manner: EndManner, _ entry: PoolEntry) throws(Refused) -> CommandResult {
+    mutating func stop(_ id: VirtualMachineID, _ mode: ShutdownMode, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let machine = try machine(id, for: .stop)
-        try check(manner)
-        let (step, task) = try machine.stop(manner, task: newTask, directory)
+        try check(mode)
+        let (step, task) = try machine.stop(mode, task: newTask, directory)
         commit(step, entry)
         return .task(task)
     }
 
-    mutating func reboot(_ id: VirtualMachineID, _ manner: EndManner, _ entry: PoolEntry) throws(Refused) -> CommandResult {
+    mutating func reboot(_ id: VirtualMachineID, _ mode: ShutdownMode, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let machine = try machine(id, for: .reboot)
-        try check(manner)
-        return begin(machine.reboot(manner, task: newTask, directory), entry)
+        try check(mode)
+        return begin(machine.reboot(mode, task: newTask, directory), entry)
     }
 
     mutating func pause(_ id: VirtualMachineID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -43,9 +43,9 @@ extension PoolState {
 
     mutating func suspend(_ id: VirtualMachineID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let machine = try machine(id, for: .suspend)
-        guard let image = suspensionTarget(of: machine) else { return .none }
+        guard let savedState = suspensionTarget(of: machine) else { return .none }
         try checkQuota(of: machine.group, for: machine.reserved.memory)
-        return begin(try machine.suspend(to: image, task: newTask, directory), entry)
+        return begin(try machine.suspend(to: savedState, task: newTask, directory), entry)
     }
 
     mutating func resetStatus(_ id: VirtualMachineID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -67,8 +67,8 @@ extension PoolState {
         return .task(newTask)
     }
 
-    private func check(_ manner: EndManner) throws(Refused) {
-        guard case .askThenDestroy(let patience) = manner, !PoolLimits.stopPatience.contains(patience) else { return }
+    private func check(_ mode: ShutdownMode) throws(Refused) {
+        guard case .askThenDestroy(let timeout) = mode, !PoolLimits.stopTimeout.contains(timeout) else { return }
         throw Refused(.invalidValue, "The shutdown timeout is out of range. Choose 1 second to 1 day, or use `--force`.")
     }
 
@@ -102,7 +102,7 @@ extension PoolState {
     private func choice(
         for machine: VirtualMachine, _ verb: String, _ entry: PoolEntry
     ) throws(Refused) -> (server: Server, decision: PlacementDecision) {
-        try chosen(of: shown(decidePlacement(for: machine), to: sight(of: entry.principal)), for: machine, verb)
+        try chosen(of: shown(decidePlacement(for: machine), to: visibility(of: entry.principal)), for: machine, verb)
     }
 
     func chosen(
@@ -110,8 +110,8 @@ extension PoolState {
     ) throws(Refused) -> (server: Server, decision: PlacementDecision) {
         guard let chosen = decision.chosen, let server = servers[chosen] else {
             let reasons = Self.reasons(of: decision, limit: 8)
-            let cure = cure(of: decision, for: machine)
-            throw Refused(.noServerFits, "No server can \(verb) virtual machine \(machine.name). \(reasons)\(cure)")
+            let remedy = remedy(of: decision, for: machine)
+            throw Refused(.noServerFits, "No server can \(verb) virtual machine \(machine.name). \(reasons)\(remedy)")
         }
         return (server, decision)
     }
@@ -119,14 +119,14 @@ extension PoolState {
     /// Returns the advice for a decision that has chosen no server.
     ///
     /// - Parameter target: the requested target of a migration.
-    func cure(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String {
+    func remedy(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String {
         // The operator has asked for an unsuitable server, but another one fits.
         if let best = decision.verdicts.first, case .score = best.finding { return "Choose another server, for example \(best.name)." }
         // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.
         if machine.status != .suspended, let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
             return "Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
         }
-        return decision.cure(for: machine.name, status: machine.status, source: machine.placement?.server, target: target)
+        return decision.remedy(for: machine.name, status: machine.status, source: machine.placement?.server, target: target)
     }
 
     /// One sentence for each of the first servers, with a space after it. The API finds these sentences by their first word, `Server`.
@@ -142,30 +142,30 @@ extension PoolState {
 
     /// Describes a decision, for a text that is stored with the machine.
     func explain(_ decision: PlacementDecision, beside machine: VirtualMachine) -> String {
-        let shown = shown(decision, to: sight(beside: machine))
+        let shown = shown(decision, to: visibility(beside: machine))
         let flaws = shown.verdicts.prefix(1).flatMap { best in best.brokenRules.map { "Choosing \(best.name) breaks \($0.breach)" } }
         return ([decision.reasonOfChoice] + flaws).joined(separator: ". ")
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.
-    package func suspensionTarget(of machine: VirtualMachine) -> SuspendedImage? {
+    package func suspensionTarget(of machine: VirtualMachine) -> SavedState? {
         guard let placement = machine.placement else { return nil }
         let roots = (servers[placement.server]?.facts?.storageRoots ?? []).filter { root in
-            root.isShared && root.capacity >= machine.reserved.memory + Self.imageOverhead
+            root.isShared && root.capacity >= machine.reserved.memory + Self.savedStateOverhead
         }
         // The best place is beside one of its disks on shared storage: every server that starts the machine needs that storage anyway.
         let home = roots.first { root in machine.requirements.diskPaths.contains { $0.hasPrefix(root.path + "/") } }
-        return SuspendedImage(server: placement.server, epoch: placement.epoch, root: (home ?? roots.first)?.path)
+        return SavedState(server: placement.server, epoch: placement.epoch, root: (home ?? roots.first)?.path)
     }
 
-    /// The size of an image without the guest's memory: page tables, and the state of an emulated computer.
-    private static let imageOverhead = Mebibytes(128)
+    /// The size of a saved state without the guest's memory: page tables, and the state of an emulated computer.
+    private static let savedStateOverhead = Mebibytes(128)
 
-    /// The place of a suspended machine's image, from which Placement derives the servers that can resume it.
-    func imagePlace(of machine: VirtualMachine) -> ImagePlace? {
-        guard case .suspended(let image) = machine.phase, let server = servers[image.server] else { return nil }
-        return ImagePlace(
-            server: image.server, name: server.name, root: image.root, processor: server.facts?.processor,
+    /// The place of a suspended machine's saved state, from which Placement derives the servers that can resume it.
+    func savedStatePlace(of machine: VirtualMachine) -> SavedStatePlace? {
+        guard case .suspended(let savedState) = machine.phase, let server = servers[savedState.server] else { return nil }
+        return SavedStatePlace(
+            server: savedState.server, name: server.name, root: savedState.root, processor: server.facts?.processor,
             hypervisor: server.facts?.hypervisor)
     }
 

@@ -90,12 +90,12 @@ extension PoolState {
         guard let group = machine.group.flatMap({ groups[$0] }), group.quota != GroupQuota() else { return }
         let used = usage(of: group.id, without: machine.id)
         func refusal(_ limit: String, _ used: String, _ needed: String, _ option: String, isTooLarge: Bool) -> Refused {
-            let cure = isTooLarge ? "Make the machine smaller" : "Stop another virtual machine of the group"
+            let remedy = isTooLarge ? "Make the machine smaller" : "Stop another virtual machine of the group"
             let use = isTooLarge ? "Virtual" : "Its running virtual machines use \(used), and virtual"
             return Refused(
                 .quotaExceeded,
                 """
-                Group "\(group.name)" has a quota of \(limit). \(use) machine \(machine.name) needs \(needed). \(cure), or ask an \
+                Group "\(group.name)" has a quota of \(limit). \(use) machine \(machine.name) needs \(needed). \(remedy), or ask an \
                 administrator for a larger quota: `ovm group set \(group.name) \(option)`.
                 """)
         }
@@ -117,5 +117,5 @@ extension VirtualMachine {
     fileprivate var usesQuota: Bool { placement != nil || waitsForStart }
 
     /// The size of its saved memory, from the request to suspend it on.
-    var savedMemory: Mebibytes { image == nil ? .zero : requirements.memory }
+    var savedMemory: Mebibytes { savedState == nil ? .zero : requirements.memory }
 }

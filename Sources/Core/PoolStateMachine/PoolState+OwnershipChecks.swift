@@ -6,10 +6,10 @@ extension PoolState {
     /// Checks the command of a user below the role manager.
     func checkOwnership(_ entry: PoolEntry) throws(Refused) {
         guard case .operator(_, let id, _) = entry.principal, let account = accounts[id] else { return }
-        let reach = Reach(sight: sight(of: entry.principal), own: usableMachines(of: entry.principal))
+        let reach = Reach(visibility: visibility(of: entry.principal), own: usableMachines(of: entry.principal))
         switch entry.command {
         case .machine(let machine, let request):
-            guard let found = self.machine(machine), reach.sight.sees(found) else { throw Self.notFound(machine) }
+            guard let found = self.machine(machine), reach.visibility.sees(found) else { throw Self.notFound(machine) }
             guard reach.own.sees(found) else { throw Self.notOwner(of: "virtual machine", entry) }
             // A manager can give a machine to an account outside its group. That account must not take the machine away from the group.
             if case .assign = request, let group = found.group, !account.groups.contains(group) {
@@ -20,18 +20,18 @@ extension PoolState {
         case .createVolume(let definition): try check(definition.group, of: account)
         case .createTemplate(let definition): try check(definition.group, of: account)
         case .volume(let reference, let request):
-            guard let volume = volume(reference), reach.sight.sees(volume) else { throw Self.notFound(reference) }
+            guard let volume = volume(reference), reach.visibility.sees(volume) else { throw Self.notFound(reference) }
             guard reach.own.sees(volume.owners) else { throw Self.notOwner(of: volume.kind.noun, entry) }
             guard case .assign(let group) = request else { return }
             guard volume.group.map(account.groups.contains) ?? true else { throw Self.notAllowed(entry, without: .manager) }
             try check(group, of: account)
         case .template(let reference, _):
-            guard let template = template(reference), reach.sight.sees(template) else { throw Self.notFound(reference) }
+            guard let template = template(reference), reach.visibility.sees(template) else { throw Self.notFound(reference) }
             guard reach.own.sees(template.owners) else { throw Self.notOwner(of: "template", entry) }
         case .rule(let rule, _): try check(rule, reach, entry)
         case .createRule(let definition): try check(definition, reach, entry)
         case .cancelTask(let task):
-            guard let found = tasks[task], let owners = owners(of: found), reach.sight.sees(owners) else { throw Self.notFound(task) }
+            guard let found = tasks[task], let owners = owners(of: found), reach.visibility.sees(owners) else { throw Self.notFound(task) }
             guard reach.own.sees(owners) else { throw Self.notAllowed(entry, without: .manager) }
         default: break
         }
@@ -45,8 +45,8 @@ extension PoolState {
 
     /// The machines that a user sees, and those that the user manages. They differ only for a manager whose token has a lower scope.
     private struct Reach {
-        let sight: Sight
-        let own: Sight
+        let visibility: Visibility
+        let own: Visibility
     }
 
     private func check(_ request: MachineRequest, _ reach: Reach, _ account: Account, _ entry: PoolEntry) throws(Refused) {
@@ -64,14 +64,16 @@ extension PoolState {
     }
 
     private func check(_ reference: RuleReference, _ reach: Reach, _ entry: PoolEntry) throws(Refused) {
-        guard let rule = rule(reference), sees(rule.definition, reach.sight) else { throw Self.notFound(reference) }
+        guard let rule = rule(reference), sees(rule.definition, reach.visibility) else { throw Self.notFound(reference) }
         let isOwn = rule.definition.machines.allSatisfy { machine(named: $0).map(reach.own.sees) ?? true }
         guard isOwn, rule.definition.tags.isEmpty else { throw Self.notAllowed(entry, without: .manager) }
     }
 
     private func check(_ definition: RuleDefinition, _ reach: Reach, _ entry: PoolEntry) throws(Refused) {
         for name in definition.machines {
-            guard let machine = machine(named: name), reach.sight.sees(machine) else { throw Self.notFound(MachineReference.named(name)) }
+            guard let machine = machine(named: name), reach.visibility.sees(machine) else {
+                throw Self.notFound(MachineReference.named(name))
+            }
             guard reach.own.sees(machine) else { throw Self.notAllowed(entry, without: .manager) }
         }
         guard definition.tags.isEmpty else {

@@ -52,7 +52,7 @@ extension PoolState {
             """)
         for server in left {
             servers[server.id]?.leaveOut()
-            servers[server.id]?.obstacle = nil
+            servers[server.id]?.blockedReason = nil
         }
         for server in left { lose(server, entry) }
         if !settings.voters.isEmpty { (settings.voters, settings.changedAt) = ([], appliedIndex) }
@@ -69,7 +69,8 @@ extension PoolState {
         settings.voterLimit = change.voterLimit ?? former.voterLimit
         settings.voterReplacement = change.voterReplacement ?? former.voterReplacement
         settings.sharedPaths = Self.paths(former.sharedPaths, adding: change.sharedPaths, removing: change.unsharedPaths)
-        settings.releasedPaths = Self.paths(former.releasedPaths, adding: change.releasedPaths, removing: change.unreleasedPaths)
+        settings.allowedDiskPaths = Self.paths(
+            former.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
         guard settings != former else { return .none }
         settings.changedAt = appliedIndex
         noteSettings(changedFrom: former, entry)
@@ -124,8 +125,8 @@ extension PoolState {
         "/", "/boot", "/dev", "/etc", "/home", "/lib", "/proc", "/root", "/run", "/sys", "/usr", "/var", "/var/lib", "/var/lib/ovm",
     ]
 
-    private func checkReleasedPaths(_ change: PoolSettingsChange) throws(Refused) {
-        for path in change.releasedPaths + change.unreleasedPaths {
+    private func checkAllowedDiskPaths(_ change: PoolSettingsChange) throws(Refused) {
+        for path in change.allowedDiskPaths + change.disallowedDiskPaths {
             guard StoragePath.isAbsolute(path), !StoragePath.climbs(path), path.utf8.count <= PoolLimits.pathBytes else {
                 throw Refused(
                     .invalidValue,
@@ -135,7 +136,7 @@ extension PoolState {
                     """)
             }
         }
-        if let folder = change.releasedPaths.map({ StoragePath.normalized($0) }).first(where: Self.systemFolders.contains) {
+        if let folder = change.allowedDiskPaths.map({ StoragePath.normalized($0) }).first(where: Self.systemFolders.contains) {
             throw Refused(
                 .invalidValue,
                 """
@@ -144,14 +145,14 @@ extension PoolState {
                 """
             )
         }
-        let count = change.releasedPaths.count + change.unreleasedPaths.count
-        let present = Self.paths(settings.releasedPaths, adding: change.releasedPaths, removing: change.unreleasedPaths)
-        for path in change.unreleasedPaths { try requireReleased(StoragePath.normalized(path), remaining: present) }
-        guard max(count, present.count) <= PoolLimits.releasedPaths else {
+        let count = change.allowedDiskPaths.count + change.disallowedDiskPaths.count
+        let present = Self.paths(settings.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
+        for path in change.disallowedDiskPaths { try requireReleased(StoragePath.normalized(path), remaining: present) }
+        guard max(count, present.count) <= PoolLimits.allowedDiskPaths else {
             throw Refused(
                 .invalidValue,
                 """
-                You can allow at most \(PoolLimits.releasedPaths) paths. Add fewer paths, or remove one first: `ovm pool set \
+                You can allow at most \(PoolLimits.allowedDiskPaths) paths. Add fewer paths, or remove one first: `ovm pool set \
                 --disallow-disk-path PATH`.
                 """)
         }
@@ -159,8 +160,8 @@ extension PoolState {
 
     /// Without this refusal, a wrong path would look like success, and the real folder would stay open.
     private func requireReleased(_ path: String, remaining: [String]) throws(Refused) {
-        guard !settings.releasedPaths.contains(path) else { return }
-        guard let folder = settings.releasedPaths.first(where: { remaining.contains($0) && StoragePath.isBelow(path, $0) }) else {
+        guard !settings.allowedDiskPaths.contains(path) else { return }
+        guard let folder = settings.allowedDiskPaths.first(where: { remaining.contains($0) && StoragePath.isBelow(path, $0) }) else {
             throw Refused(
                 .invalidValue,
                 "\(PoolLimits.bounded(path)) is not one of the allowed paths. Run `ovm pool settings` to see these paths.")
@@ -175,7 +176,7 @@ extension PoolState {
 
     private func check(_ change: PoolSettingsChange) throws(Refused) {
         try checkSharedPaths(change)
-        try checkReleasedPaths(change)
+        try checkAllowedDiskPaths(change)
         if let ratio = change.overcommitRatio, !PoolLimits.overcommitRatio.contains(ratio) {
             throw Refused(
                 .invalidValue, "The CPU overcommit ratio must be from 1 to 64, but the request has \(ratio). Choose a ratio in this range.")
@@ -221,12 +222,12 @@ extension PoolState {
         for path in former.sharedPaths where !settings.sharedPaths.contains(path) {
             texts.append("Storage \(PoolLimits.bounded(path)) is no longer marked as shared by all servers.")
         }
-        for path in settings.releasedPaths where !former.releasedPaths.contains(path) {
+        for path in settings.allowedDiskPaths where !former.allowedDiskPaths.contains(path) {
             texts.append(
                 "Accounts with the role `user` or `manager` are now allowed to attach disk files from \(PoolLimits.bounded(path)).")
         }
-        for path in former.releasedPaths where !settings.releasedPaths.contains(path) {
-            if settings.releasedPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
+        for path in former.allowedDiskPaths where !settings.allowedDiskPaths.contains(path) {
+            if settings.allowedDiskPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
                 texts.append(
                     """
                     \(PoolLimits.bounded(path)) was removed from the user disk paths (the folders in which users may keep disks). Users \

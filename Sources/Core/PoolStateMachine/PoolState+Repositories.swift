@@ -140,8 +140,8 @@ extension PoolState {
 
     /// Removes a repository with all its volumes from the state. The files stay.
     private mutating func remove(_ repository: Repository, _ entry: PoolEntry) throws(Refused) {
-        func refusal(_ reason: String, _ cure: String) -> Refused {
-            Refused(.repositoryInUse, "Repository \"\(repository.name)\" cannot be removed, because \(reason). \(cure)")
+        func refusal(_ reason: String, _ remedy: String) -> Refused {
+            Refused(.repositoryInUse, "Repository \"\(repository.name)\" cannot be removed, because \(reason). \(remedy)")
         }
         let jobs = jobs(on: repository.id)
         if let job = jobs.first(where: { $0.server != nil }) {

@@ -57,14 +57,14 @@ extension PoolState {
                 """)
         }
         try checkFacts(hello.facts, agentVersion: hello.agentVersion)
-        try checkStrays(hello.strays)
+        try checkUnmanagedDomains(hello.unmanagedDomains)
         if let addresses = hello.addresses { try check(addresses) }
         let former = overcommittedMemory(on: server.id)
         let formerFacts = server.facts
         let wasBooted = server.boot != nil && server.boot != hello.boot
         server.session = hello.session
         server.isSessionOpen = true
-        server.obstacle = nil
+        server.blockedReason = nil
         server.death = nil
         server.boot = hello.boot
         server.run = hello.run
@@ -75,8 +75,8 @@ extension PoolState {
         server.facts = hello.facts
         server.formatVersion = hello.formatVersion
         server.agentVersion = hello.agentVersion
-        if let new = hello.addresses, new != ServerAddresses(peer: server.peerAddress, query: server.queryAddress) {
-            (server.peerAddress, server.queryAddress, membersChangedAt) = (new.peer, new.query, appliedIndex)
+        if let new = hello.addresses, new != ServerAddresses(peer: server.peerAddress, query: server.apiAddress) {
+            (server.peerAddress, server.apiAddress, membersChangedAt) = (new.peer, new.query, appliedIndex)
             note(entry, .server, server.name.text, .serverFacts, "Server \(server.name) has moved to \(new.peer) and \(new.query).")
         }
         server.isReachable = true
@@ -96,7 +96,8 @@ extension PoolState {
         // A new boot proves that all domains of the former boot are gone.
         if wasBooted { endPlacements(on: server.id, "was powered off or rebooted", formerFacts: formerFacts, entry) }
         // In the same boot, the unmanaged domains of the former session may still exist. The new session reports all of them soon.
-        setStrays(of: server.id, to: wasBooted ? hello.strays : Self.merged(server.strays, hello.strays), entry)
+        setUnmanagedDomains(
+            of: server.id, to: wasBooted ? hello.unmanagedDomains : Self.merged(server.unmanagedDomains, hello.unmanagedDomains), entry)
         if overcommittedMemory(on: server.id) != former { noteFacts(of: server, hello.facts, former, entry) }
         beginWaitingTasks(on: server, entry)
         continueJobs(of: server.id)
@@ -118,7 +119,7 @@ extension PoolState {
     }
 
     mutating func blockSession(
-        _ id: ServerID, _ session: SessionNumber, _ obstacle: String, _ entry: PoolEntry
+        _ id: ServerID, _ session: SessionNumber, _ blockedReason: String, _ entry: PoolEntry
     ) throws(Refused) -> CommandResult {
         let server = try activeServer(id)
         guard server.session == session else {
@@ -129,16 +130,16 @@ extension PoolState {
                 needed.
                 """)
         }
-        let obstacle = PoolLimits.bounded(obstacle)
-        guard server.isSessionOpen || server.obstacle != obstacle else { return .none }
+        let blockedReason = PoolLimits.bounded(blockedReason)
+        guard server.isSessionOpen || server.blockedReason != blockedReason else { return .none }
         if server.isSessionOpen { endMigrations(with: server, event: "restarted its agent during the migration", wasBooted: false, entry) }
         servers[id]?.isSessionOpen = false
-        servers[id]?.obstacle = obstacle
+        servers[id]?.blockedReason = blockedReason
         servers[id]?.isReachable = true
         servers[id]?.changedAt = appliedIndex
         note(
             entry, .server, server.name.text, .sessionBlocked,
-            "The pool cannot use server \(server.name) for now. \(obstacle)")
+            "The pool cannot use server \(server.name) for now. \(blockedReason)")
         moveJobs(from: id, entry)
         return .none
     }
@@ -200,7 +201,7 @@ extension PoolState {
         _ id: ServerID, _ session: SessionNumber, _ isReachable: Bool, _ entry: PoolEntry
     ) throws(Refused) -> CommandResult {
         // A blocked server has no open session, but it must not be declared dead while it answers.
-        let blocked = servers[id].flatMap { $0.obstacle != nil && $0.session == session ? $0 : nil }
+        let blocked = servers[id].flatMap { $0.blockedReason != nil && $0.session == session ? $0 : nil }
         let server = if let blocked { blocked } else { try self.server(id, in: session) }
         guard server.isReachable != isReachable else { return .none }
         guard isReachable else {
@@ -270,33 +271,35 @@ extension PoolState {
                 Server \(server.name) cannot be removed, because it still has \
                 \(bound.count == 1 ? "1 virtual machine" : "\(bound.count) virtual machines"): \
                 \(names.joined(separator: ", "))\(bound.count > 5 ? " and \(bound.count - 5) more" : ""). \
-                \(view.isHeard ? advice : view.silenceAndCure)
+                \(view.isHeard ? advice : view.silenceAndRemedy)
                 """)
         }
-        if let stray = server.strays.first {
-            let advice = view.isHeard ? "Run `xl shutdown \(stray.domain)` on that server, then try again." : view.silenceAndCureOfStray
+        if let unmanagedDomain = server.unmanagedDomains.first {
+            let advice =
+                view.isHeard
+                ? "Run `xl shutdown \(unmanagedDomain.domain)` on that server, then try again." : view.silenceAndRemedyOfUnmanagedDomain
             throw Refused(
                 .serverInUse,
                 """
-                Server \(server.name) cannot be removed, because virtual machine \(machines[stray.machine]?.name.text ?? "?") runs there \
-                outside the pool's control, as domain \(stray.domain). \(advice)
+                Server \(server.name) cannot be removed, because virtual machine \(machines[unmanagedDomain.machine]?.name.text ?? "?") runs there \
+                outside the pool's control, as domain \(unmanagedDomain.domain). \(advice)
                 """)
         }
-        try requireNoImages(on: server)
+        try requireNoSavedStates(on: server)
         try requireNoMigrations(on: server)
         try requireNoJobs(on: server)
         guard activeServers.count > 1 else {
             throw Refused(.serverInUse, "The last server of a pool cannot be removed. First add another server with `ovm pool join`.")
         }
-        // The pool does not wait for images that this server had to delete.
-        leaveImages(to: id, "was removed from the pool", entry)
+        // The pool does not wait for saved states that this server had to delete.
+        leaveSavedStates(to: id, "was removed from the pool", entry)
         forgetLeftovers(on: server, entry)
         servers[id]?.isRemoved = true
         membersChangedAt = appliedIndex
         // The removed server has the authority's key. It could issue certificates that browsers and joining servers accept.
         authority.wantedSince = appliedIndex
         servers[id]?.isSessionOpen = false
-        servers[id]?.obstacle = nil
+        servers[id]?.blockedReason = nil
         servers[id]?.facts = nil
         servers[id]?.changedAt = appliedIndex
         requests[id] = nil

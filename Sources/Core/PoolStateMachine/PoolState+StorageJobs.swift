@@ -110,7 +110,7 @@ extension PoolState {
             guard !server.isReachable else { return "Server \(server.name) \(deed) \(object)." }
             return """
                 Server \(server.name) became unreachable while working on \(object), so the result is unknown. \
-                \(directory[server.id].cureOfInterruption)
+                \(directory[server.id].remedyOfInterruption)
                 """
         }
         if let only = job.onlyServer ?? needs(of: job).host { return "The task is waiting for server \(directory[only].name)." }
@@ -149,7 +149,7 @@ extension PoolState {
             .serverInUse,
             """
             Server \(server.name) cannot be removed, because it has not finished storage task \(job.id). \
-            \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.silenceAndCure)
+            \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.silenceAndRemedy)
             """)
     }
 

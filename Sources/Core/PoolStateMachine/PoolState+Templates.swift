@@ -58,7 +58,7 @@ extension PoolState {
 
     private func requireFree(_ name: TemplateName, _ entry: PoolEntry) throws(Refused) {
         guard let other = template(.named(name)) else { return }
-        guard sight(of: entry.principal).sees(other) else {
+        guard visibility(of: entry.principal).sees(other) else {
             throw Refused(.templateNameTaken, "The name \"\(name)\" is taken in this pool. Choose another name.")
         }
         throw Refused(

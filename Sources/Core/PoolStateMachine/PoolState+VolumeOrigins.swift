@@ -67,7 +67,7 @@ extension PoolState {
 
     /// The volume from which a request copies. The requester must be allowed to use it.
     private func original(_ reference: VolumeReference, _ entry: PoolEntry) throws(Refused) -> Volume {
-        guard let volume = volume(reference), sight(of: entry.principal).sees(volume) else { throw Self.notFound(reference) }
+        guard let volume = volume(reference), visibility(of: entry.principal).sees(volume) else { throw Self.notFound(reference) }
         guard mayUse(volume, isWritten: false, entry) else { throw Self.notAllowed(entry, without: .manager) }
         try requireReady(volume)
         return volume
@@ -112,7 +112,7 @@ extension PoolState {
     /// Refuses to copy a disk while a machine writes to it. The copy takes minutes, so it would have parts of different moments.
     private func requireUnwritten(_ volume: Volume, _ entry: PoolEntry) throws(Refused) {
         guard let machine = DiskUse(self).writer(of: volume.id) else { return }
-        let name = sight(of: entry.principal).sees(machine) ? "\(machine.name)" : nil
+        let name = visibility(of: entry.principal).sees(machine) ? "\(machine.name)" : nil
         let advice =
             name.map { "Stop the virtual machine first: `ovm vm stop \($0)`." }
             ?? "Ask someone with the role `manager` to stop that virtual machine."
@@ -132,9 +132,9 @@ extension PoolState {
         let members = package.contents?.members ?? []
         guard let member = members.first(where: { $0.name == name }) else {
             let names = members.prefix(8).map(\.name).joined(separator: ", ")
-            let cure = names.isEmpty ? "Upload a disk image or an OVA file." : "Choose one of these: \(names)."
+            let remedy = names.isEmpty ? "Upload a disk image or an OVA file." : "Choose one of these: \(names)."
             let image = names.isEmpty ? "any disk image" : "the requested disk image"
-            throw Refused(.invalidValue, "\(package.subject) does not contain \(image). \(cure)")
+            throw Refused(.invalidValue, "\(package.subject) does not contain \(image). \(remedy)")
         }
         try check(member.size, of: definition.name)
         let data = Mebibytes(min(member.size.count, Int(clamping: max(0, member.length) >> 20) + 1))

@@ -82,7 +82,7 @@ extension PoolState {
     func requireFree(_ name: VolumeName, _ entry: PoolEntry) throws(Refused) {
         guard let other = volumes.named(name) else { return }
         // Names are unique in the pool, so a user can find out that a name is taken, and nothing else.
-        guard sight(of: entry.principal).sees(other) else {
+        guard visibility(of: entry.principal).sees(other) else {
             throw Refused(.volumeNameTaken, "The name \"\(name)\" is taken in this pool. Choose another name.")
         }
         throw Refused(

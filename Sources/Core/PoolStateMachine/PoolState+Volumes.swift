@@ -36,10 +36,10 @@ extension PoolState {
     /// The machine or template that has a volume, as a part of a sentence with a command that helps. Nil if nobody has it.
     ///
     /// - Parameter sight: the text has only names that this sight includes.
-    func user(of volume: Volume, seenBy sight: Sight = .everything) -> (words: String, cure: String)? {
+    func user(of volume: Volume, seenBy visibility: Visibility = .everything) -> (words: String, remedy: String)? {
         let users = machines(having: volume).compactMap { machines[$0] }
         if !users.isEmpty {
-            guard let machine = users.first(where: sight.sees) else {
+            guard let machine = users.first(where: visibility.sees) else {
                 let action = volume.kind == .iso ? "eject the ISO file" : "detach the disk"
                 return ("another user's virtual machine uses it", "Ask someone with the role `manager` to \(action) first.")
             }
@@ -47,14 +47,14 @@ extension PoolState {
             let name = volume.name.text
             let isLikeDevice = ["xvd", "hd", "sd"].contains { name.hasPrefix($0) } || name.dropFirst().first?.isNumber == true
             let isByName = !isLikeDevice && volumes(of: machine).contains { $0.id == volume.id }
-            let cure =
+            let remedy =
                 volume.kind == .iso
                 ? "Eject the CD: `ovm vm cd eject \(machine.name)`."
                 : "Detach the disk: `ovm vm disk detach \(machine.name) \(isByName ? name : "DEVICE")`."
-            let visible = users.filter(sight.sees).map(\.name)
-            guard visible.count > 1 else { return ("virtual machine \(machine.name) uses it", cure) }
+            let visible = users.filter(visibility.sees).map(\.name)
+            guard visible.count > 1 else { return ("virtual machine \(machine.name) uses it", remedy) }
             let names = visible.prefix(4).map(\.description).joined(separator: ", ") + (visible.count > 4 ? ", ..." : "")
-            return ("\(visible.count) virtual machines use it (\(names))", "\(cure) Repeat this for each machine.")
+            return ("\(visible.count) virtual machines use it (\(names))", "\(remedy) Repeat this for each machine.")
         }
         return template(having: volume).map {
             ("template \"\($0.name)\" uses it", "Delete the whole template instead: `ovm template rm \($0.name)`.")
@@ -140,8 +140,8 @@ extension PoolState {
         guard group.id != volume.group else { return }
         // The former group would keep its access through the machine or the template.
         let isUsed = volume.kind == .templateDisk || machines(having: volume).contains { machines[$0]?.group != group.id }
-        if isUsed, !volume.isApproved, let user = user(of: volume, seenBy: sight(of: entry.principal)) {
-            throw Refused(.volumeInUse, "\(volume.subject) cannot go to another group, because \(user.words). \(user.cure)")
+        if isUsed, !volume.isApproved, let user = user(of: volume, seenBy: visibility(of: entry.principal)) {
+            throw Refused(.volumeInUse, "\(volume.subject) cannot go to another group, because \(user.words). \(user.remedy)")
         }
         try requireIdle(volume)
         try checkQuota(of: group.id, for: volume.size)
@@ -220,8 +220,8 @@ extension PoolState {
     }
 
     private mutating func delete(_ volume: Volume, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        if let user = user(of: volume, seenBy: sight(of: entry.principal)) {
-            throw Refused(.volumeInUse, "\(volume.subject) cannot be deleted, because \(user.words). \(user.cure)")
+        if let user = user(of: volume, seenBy: visibility(of: entry.principal)) {
+            throw Refused(.volumeInUse, "\(volume.subject) cannot be deleted, because \(user.words). \(user.remedy)")
         }
         try requireIdle(volume)
         try requireRoomForJob()

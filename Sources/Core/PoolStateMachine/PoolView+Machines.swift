@@ -5,7 +5,7 @@ package import PoolModel
 extension PoolView {
     /// The virtual machines in no order. They are not copied.
     package var storedMachines: [StoredMachine] {
-        isComplete ? Array(state.machines.stored) : state.machines.stored.filter { sight.sees($0) }
+        isComplete ? Array(state.machines.stored) : state.machines.stored.filter { visibility.sees($0) }
     }
 
     /// The virtual machines in no order. Each one is copied when it is read.
@@ -19,14 +19,14 @@ extension PoolView {
     package var machinesInOrder: [VirtualMachine] { storedMachines.sorted { $0.machine.name < $1.machine.name }.map(\.machine) }
 
     package func storedMachine(_ id: VirtualMachineID) -> StoredMachine? {
-        state.machines.stored(id).flatMap { sight.sees($0) ? $0 : nil }
+        state.machines.stored(id).flatMap { visibility.sees($0) ? $0 : nil }
     }
 
     package func machine(_ id: VirtualMachineID) -> VirtualMachine? { seen(state.machines[id]) }
     package func machine(named name: VirtualMachineName) -> VirtualMachine? { seen(state.machine(named: name)) }
     package func machine(_ reference: MachineReference) -> VirtualMachine? { seen(state.machine(reference)) }
 
-    private func seen(_ machine: VirtualMachine?) -> VirtualMachine? { machine.flatMap { sight.sees($0) ? $0 : nil } }
+    private func seen(_ machine: VirtualMachine?) -> VirtualMachine? { machine.flatMap { visibility.sees($0) ? $0 : nil } }
 
     /// The machines placed on a server, by number.
     package func machines(on server: ServerID) -> [VirtualMachine] { state.machines(on: server).compactMap { machine($0) } }
@@ -46,22 +46,24 @@ extension PoolView {
     package func allowedOperations(of machine: VirtualMachine) -> [MachineOperation] { state.allowedOperations(of: machine) }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.
-    package func suspensionTarget(of machine: VirtualMachine) -> SuspendedImage? { state.suspensionTarget(of: machine) }
+    package func suspensionTarget(of machine: VirtualMachine) -> SavedState? { state.suspensionTarget(of: machine) }
 
     /// The reason why a machine is off although it should run. Nil for every other machine.
-    package func obstacle(toStarting machine: VirtualMachine) -> String? { state.obstacle(toStarting: machine, seenBy: sight) }
+    package func blockedReason(toStarting machine: VirtualMachine) -> String? {
+        state.blockedReason(toStarting: machine, seenBy: visibility)
+    }
 
     /// Decides where a machine would start now, with the reason for every server. See
     /// ``PoolState/decidePlacement(for:without:memory:virtualCPUs:)``.
     package func decidePlacement(
         for machine: VirtualMachine, without: [ServerID] = [], memory: Mebibytes? = nil, virtualCPUs: Int? = nil
     ) -> PlacementDecision {
-        state.shown(state.decidePlacement(for: machine, without: without, memory: memory, virtualCPUs: virtualCPUs), to: sight)
+        state.shown(state.decidePlacement(for: machine, without: without, memory: memory, virtualCPUs: virtualCPUs), to: visibility)
     }
 
     /// Returns the advice that a refused start or migration would have. Nil if the decision has chosen a server.
-    package func cure(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String? {
-        decision.chosen == nil ? state.cure(of: decision, for: machine, target: target) : nil
+    package func remedy(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String? {
+        decision.chosen == nil ? state.remedy(of: decision, for: machine, target: target) : nil
     }
 
     /// The refusal of a start now, whatever the servers are. Nil if there is none. The parameters are those of `decidePlacement`.
@@ -77,7 +79,7 @@ extension PoolView {
     /// Decides where a placed machine would migrate to now. Nil if the machine is not placed, or if its server has reported no facts.
     package func migrationOutlook(of machine: VirtualMachine, to target: ServerID?) -> MigrationOutlook? {
         state.migrationOutlook(of: machine, to: target).map {
-            MigrationOutlook(decision: state.shown($0.decision, to: sight), isLive: $0.isLive)
+            MigrationOutlook(decision: state.shown($0.decision, to: visibility), isLive: $0.isLive)
         }
     }
 
@@ -104,7 +106,7 @@ extension PoolView {
     ) -> DeviceSharer? {
         let others = ids.filter { $0 != machine.id }.compactMap { state.machines[$0] }.filter(isWanted)
         guard !others.isEmpty else { return nil }
-        return DeviceSharer(name: others.first(where: sight.sees)?.name)
+        return DeviceSharer(name: others.first(where: visibility.sees)?.name)
     }
 
     /// Whether two disks with the same path may be the same disk. Disks that are not shared are different if the machines cannot run on the

@@ -24,20 +24,20 @@ extension PoolView {
     }
 
     /// Whether the reader sees an event.
-    package func sees(_ event: PoolEvent) -> Bool { state.sees(event, sight) }
+    package func sees(_ event: PoolEvent) -> Bool { state.sees(event, visibility) }
 
     // MARK: Tasks
 
     /// The tasks in no order. The task of a deleted machine is shown only to readers of the whole pool.
-    package var tasks: [PoolTask] { state.tasks.values.filter { state.sees($0, sight) } }
+    package var tasks: [PoolTask] { state.tasks.values.filter { state.sees($0, visibility) } }
 
-    package func task(_ id: TaskID) -> PoolTask? { state.tasks[id].flatMap { state.sees($0, sight) ? $0 : nil } }
+    package func task(_ id: TaskID) -> PoolTask? { state.tasks[id].flatMap { state.sees($0, visibility) ? $0 : nil } }
 
     // MARK: Accounts and join tokens
 
     /// The accounts. Readers of a part of the pool see only their own.
     package var accounts: [AccountID: Account] {
-        switch sight {
+        switch visibility {
         case .everything: state.accounts
         case .some(let id, _): state.accounts[id].map { [id: $0] } ?? [:]
         case .nothing: [:]
@@ -48,7 +48,7 @@ extension PoolView {
 
     /// The groups. Readers of a part of the pool see only their own.
     package var groups: [GroupID: AccountGroup] {
-        switch sight {
+        switch visibility {
         case .everything: state.groups
         case .some(_, let ids): state.groups.filter { ids.contains($0.key) }
         case .nothing: [:]

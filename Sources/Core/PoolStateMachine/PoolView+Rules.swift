@@ -13,7 +13,7 @@ extension PoolView {
     /// Returns a rule if the reader sees it. A rule also keeps the names of deleted machines, which may have belonged to others.
     private func seen(_ rule: Rule?) -> Rule? {
         guard !isComplete, let rule else { return rule }
-        guard state.sees(rule.definition, sight) else { return nil }
+        guard state.sees(rule.definition, visibility) else { return nil }
         let (definition, machines) = (rule.definition, rule.definition.machines.filter { machine(named: $0) != nil })
         return Rule(
             id: rule.id,
@@ -25,7 +25,7 @@ extension PoolView {
     package func rules(of machine: VirtualMachine) -> [Rule] { state.rules(of: machine).compactMap { seen($0) } }
 
     /// The members of a rule, by name.
-    package func members(of definition: RuleDefinition) -> [VirtualMachine] { state.members(of: definition).filter(sight.sees) }
+    package func members(of definition: RuleDefinition) -> [VirtualMachine] { state.members(of: definition).filter(visibility.sees) }
 
     /// The places where a rule is broken now, with the machines that the reader sees there.
     package func breaches(of definition: RuleDefinition) -> [(server: ServerID, machines: [VirtualMachine])] {

@@ -8,15 +8,15 @@ package import PoolModel
 /// the state itself.
 package struct PoolView: Sendable {
     let state: PoolState
-    let sight: Sight
+    let visibility: Visibility
 
-    package init(_ state: PoolState, seenBy sight: Sight) {
+    package init(_ state: PoolState, seenBy visibility: Visibility) {
         self.state = state
-        self.sight = sight
+        self.visibility = visibility
     }
 
     /// Whether the reader sees the whole pool.
-    package var isComplete: Bool { sight == .everything }
+    package var isComplete: Bool { visibility == .everything }
 
     // MARK: The pool
 
@@ -58,10 +58,10 @@ package struct PoolView: Sendable {
     private func shown(_ server: Server) -> Server {
         guard !isComplete else { return server }
         var shown = server
-        shown.strays = server.strays.filter { machine($0.machine) != nil }
+        shown.unmanagedDomains = server.unmanagedDomains.filter { machine($0.machine) != nil }
         shown.death = server.death.map { DeathDeclaration(boot: $0.boot, ended: []) }
-        if server.obstacle != nil {
-            shown.obstacle = "Server \(server.name) cannot connect to the pool. The reason is shown only to administrators."
+        if server.blockedReason != nil {
+            shown.blockedReason = "Server \(server.name) cannot connect to the pool. The reason is shown only to administrators."
         }
         return shown
     }

@@ -62,13 +62,13 @@ struct RepositoryRoom {
         guard data > space.available else { return }
         let held = min(space.reserved, space.free)
         let reserved = held > .zero ? " (\(space.free) free, minus \(held) reserved for unfinished tasks)" : ""
-        let cure =
+        let remedy =
             space.binned > .zero
             ? "Deleted disks still take \(space.binned): `ovm storage empty-bin \(repository.name)` frees that space."
             : "Delete disks or ISO files in that repository. `ovm storage ls` shows the free space of all repositories."
         throw Refused(
             .storageFull,
-            "This request needs \(data), but repository \"\(repository.name)\" has only \(space.available) available\(reserved). \(cure)")
+            "This request needs \(data), but repository \"\(repository.name)\" has only \(space.available) available\(reserved). \(remedy)")
     }
 
     private func require(size: Mebibytes, in repository: Repository, _ space: RepositorySpace) throws(Refused) {

@@ -41,9 +41,9 @@ struct TenantShares {
             try checkJobs(of: state.volume(reference).flatMap { Tenant(owner: $0.owner, group: $0.group) })
         case .createRule:
             // A rule has no owner. It belongs to those who see all of its machines.
-            let sight = state.usableMachines(of: entry.principal)
+            let visibility = state.usableMachines(of: entry.principal)
             try require(
-                1, own: state.rules.values.count { state.sees($0.definition, sight) }, state.rules.count, of: PoolLimits.rules,
+                1, own: state.rules.values.count { state.sees($0.definition, visibility) }, state.rules.count, of: PoolLimits.rules,
                 .tooManyRules, "placement rules", "Delete a rule with `ovm rule rm`")
         default: break
         }
@@ -75,10 +75,10 @@ struct TenantShares {
     }
 
     private func require(
-        _ added: Int, own: @autoclosure () -> Int, _ used: Int, of limit: Int, _ type: PoolRefusalType, _ things: String, _ cure: String
+        _ added: Int, own: @autoclosure () -> Int, _ used: Int, of limit: Int, _ type: PoolRefusalType, _ things: String, _ remedy: String
     ) throws(Refused) {
         guard !Share.allows(added, own: own(), used: used, limit: limit) else { return }
-        throw Refused(type, "Your group or account has used its share of the pool's \(things). \(cure), or ask a manager.")
+        throw Refused(type, "Your group or account has used its share of the pool's \(things). \(remedy), or ask a manager.")
     }
 }
 

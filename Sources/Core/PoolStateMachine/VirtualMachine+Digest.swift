@@ -102,12 +102,12 @@ extension MachinePhase {
         switch self {
         case .off(.stopped): digest.add("stopped")
         case .off(.failed): digest.add("failed")
-        case .suspended(let image):
+        case .suspended(let savedState):
             digest.add("suspended")
-            image.add(to: &digest)
-        case .deletingImage(let image, let task):
+            savedState.add(to: &digest)
+        case .deletingSavedState(let savedState, let task):
             digest.add("deleting image")
-            image.add(to: &digest)
+            savedState.add(to: &digest)
             digest.add(task.number)
         case .placed(let placement):
             digest.add("placed")
@@ -116,7 +116,7 @@ extension MachinePhase {
     }
 }
 
-extension SuspendedImage {
+extension SavedState {
     fileprivate func add(to digest: inout StateDigest) {
         digest.add(server.number)
         digest.add(epoch.number)
@@ -147,9 +147,9 @@ extension DomainPhase {
         case .notStarted(.boot): digest.add("boot")
         case .notStarted(.restart): digest.add("restart")
         case .notStarted(.migration): digest.add("migration")
-        case .notStarted(.image(let image)):
-            digest.add("image")
-            image.add(to: &digest)
+        case .notStarted(.savedState(let savedState)):
+            digest.add("savedState")
+            savedState.add(to: &digest)
         case .running: digest.add("running")
         case .paused: digest.add("paused")
         case .halted: digest.add("halted")
@@ -172,18 +172,18 @@ extension MachineAction {
     fileprivate func add(to digest: inout StateDigest) {
         switch self {
         case .start: digest.add("start")
-        case .stop(let manner, let image):
+        case .stop(let mode, let savedState):
             digest.add("stop")
-            manner.add(to: &digest)
-            image?.add(to: &digest)
-        case .reboot(let manner):
+            mode.add(to: &digest)
+            savedState?.add(to: &digest)
+        case .reboot(let mode):
             digest.add("reboot")
-            manner.add(to: &digest)
+            mode.add(to: &digest)
         case .pause: digest.add("pause")
         case .unpause: digest.add("unpause")
-        case .suspend(let image, let isWhole):
+        case .suspend(let savedState, let isWhole):
             digest.add("suspend")
-            image.add(to: &digest)
+            savedState.add(to: &digest)
             digest.add(isWhole)
         case .migrate(let migration):
             digest.add("migrate")
@@ -198,12 +198,12 @@ extension MachineAction {
     }
 }
 
-extension EndManner {
+extension ShutdownMode {
     fileprivate func add(to digest: inout StateDigest) {
         switch self {
         case .ask: digest.add("ask")
         case .destroy: digest.add("destroy")
-        case .askThenDestroy(let patience): digest.add(UInt64(bitPattern: patience.wholeNanoseconds))
+        case .askThenDestroy(let timeout): digest.add(UInt64(bitPattern: timeout.wholeNanoseconds))
         }
     }
 }

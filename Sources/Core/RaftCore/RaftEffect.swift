@@ -36,8 +36,8 @@ package enum RaftInput: Sendable {
     case peerUnreachable(ServerID)
     /// A write has taken longer than the owner allows: the disk hangs (hazard L4).
     case storageStalled
-    /// The answer to `.checkSnapshot`: the reason why the snapshot is unusable, or nil.
-    case snapshotChecked(index: LogIndex, refusal: String?)
+    /// The answer to `.checkStateSnapshot`: the reason why the snapshot is unusable, or nil.
+    case stateSnapshotChecked(index: LogIndex, refusal: String?)
 }
 
 extension RaftInput {
@@ -60,9 +60,9 @@ package enum RaftEffect: Hashable, Sendable {
     /// Committed entries, in order and without a gap. Each entry is given once. Apply them, then give `.applied`.
     case apply([RaftEntry])
     /// A snapshot from the leader is durable. Replace the state with it, then give `.applied(snapshot.index)`.
-    case restore(RaftSnapshot)
-    /// Check a leader's snapshot before it replaces anything, then give `.snapshotChecked`. The node goes on working meanwhile.
-    case checkSnapshot(RaftSnapshot)
+    case restore(StateSnapshot)
+    /// Check a leader's snapshot before it replaces anything, then give `.stateSnapshotChecked`. The node goes on working meanwhile.
+    case checkStateSnapshot(StateSnapshot)
     case proposalAppended(token: RaftToken, index: LogIndex, term: Term)
     case proposalRefused(token: RaftToken, RaftRefusal)
     /// The read may be answered after all entries up to `index` are applied.
@@ -152,11 +152,11 @@ package struct RaftSettings: Hashable, Sendable {
     /// The maximum size of the entries that are appended and not committed, in bytes.
     package var uncommittedBytes = 64 * 1024 * 1024
     /// The size of one part of a snapshot, in bytes.
-    package var snapshotPartBytes = 256 * 1024
+    package var stateSnapshotPartBytes = 256 * 1024
     /// The time after which a disk write counts as hanging. A leader then hands leadership over, or steps down (hazard L4).
     package var diskStall: Duration = .seconds(2)
     /// The maximum size of a snapshot from a peer, in bytes. SQLite stores at most 10^9 bytes in one row (sqlite.org/limits.html).
-    package var snapshotBytes = 900 * 1024 * 1024
+    package var stateSnapshotBytes = 900 * 1024 * 1024
     /// The number of entries that the leader can send although a snapshot contains them. With these, a follower that is a little behind
     /// needs no snapshot. The storage decides by itself which further history stays on the disk.
     package var trailingEntries = 5_000

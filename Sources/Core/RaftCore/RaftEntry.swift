@@ -69,7 +69,7 @@ package struct RaftConfiguration: Hashable, Sendable {
 }
 
 /// A snapshot of the owner's state. It contains the effect of all entries up to `index`.
-package struct RaftSnapshot: Hashable, Sendable {
+package struct StateSnapshot: Hashable, Sendable {
     package let index: LogIndex
     package let term: Term
     /// The configuration that was *committed* at `index`.
@@ -104,10 +104,10 @@ package struct RaftWrite: Hashable, Sendable {
     package let sequence: UInt64
     /// Nil if it has not changed.
     package let hardState: RaftHardState?
-    /// Replaces all entries up to its index. Later entries stay, unless `snapshotReplacesLog` or `truncateFrom` removes them.
-    package let snapshot: RaftSnapshot?
+    /// Replaces all entries up to its index. Later entries stay, unless `stateSnapshotReplacesLog` or `truncateFrom` removes them.
+    package let stateSnapshot: StateSnapshot?
     /// Whether the entries after `snapshot` are removed too, because they do not continue it. Always false without a snapshot.
-    package let snapshotReplacesLog: Bool
+    package let stateSnapshotReplacesLog: Bool
     /// The first entry to remove. It and all later ones are removed before `entries` are appended.
     package let truncateFrom: LogIndex?
     /// The entries after this index must stay readable, although `snapshot` has replaced them: followers may need them. Nil if there are
@@ -117,13 +117,13 @@ package struct RaftWrite: Hashable, Sendable {
     package let entries: [RaftEntry]
 
     package init(
-        sequence: UInt64, hardState: RaftHardState? = nil, snapshot: RaftSnapshot? = nil, snapshotReplacesLog: Bool = false,
+        sequence: UInt64, hardState: RaftHardState? = nil, stateSnapshot: StateSnapshot? = nil, stateSnapshotReplacesLog: Bool = false,
         keptAfter: LogIndex? = nil, truncateFrom: LogIndex? = nil, entries: [RaftEntry] = []
     ) {
         self.sequence = sequence
         self.hardState = hardState
-        self.snapshot = snapshot
-        self.snapshotReplacesLog = snapshotReplacesLog
+        self.stateSnapshot = stateSnapshot
+        self.stateSnapshotReplacesLog = stateSnapshotReplacesLog
         self.keptAfter = keptAfter
         self.truncateFrom = truncateFrom
         self.entries = entries
@@ -133,7 +133,7 @@ package struct RaftWrite: Hashable, Sendable {
 /// Receives the contents of the storage at the start, in order.
 package protocol StoredStateReader {
     /// Comes first.
-    mutating func begin(_ hardState: RaftHardState, _ snapshot: RaftSnapshot?)
+    mutating func begin(_ hardState: RaftHardState, _ stateSnapshot: StateSnapshot?)
     /// Receives each entry after the snapshot, without a gap.
     mutating func read(_ entry: RaftEntry)
 }
@@ -141,7 +141,7 @@ package protocol StoredStateReader {
 /// The contents of the storage at the start: durable, checked and contiguous.
 package struct RaftStoredState: StoredStateReader, Sendable {
     package private(set) var hardState: RaftHardState
-    package private(set) var snapshot: RaftSnapshot?
+    package private(set) var stateSnapshot: StateSnapshot?
     /// The entries, without a gap. The first one follows the snapshot. Without a snapshot it has index 1.
     ///
     /// After `release`, these are only the newest ones.
@@ -151,16 +151,16 @@ package struct RaftStoredState: StoredStateReader, Sendable {
     /// The configurations in these entries.
     private(set) var releasedConfigurations: [ConfigurationHistory.Item] = []
 
-    package init(hardState: RaftHardState, snapshot: RaftSnapshot?, entries: [RaftEntry]) {
+    package init(hardState: RaftHardState, stateSnapshot: StateSnapshot?, entries: [RaftEntry]) {
         self.hardState = hardState
-        self.snapshot = snapshot
+        self.stateSnapshot = stateSnapshot
         self.entries = entries
     }
 
-    package static var empty: RaftStoredState { RaftStoredState(hardState: .initial, snapshot: nil, entries: []) }
+    package static var empty: RaftStoredState { RaftStoredState(hardState: .initial, stateSnapshot: nil, entries: []) }
 
-    package mutating func begin(_ hardState: RaftHardState, _ snapshot: RaftSnapshot?) {
-        self = RaftStoredState(hardState: hardState, snapshot: snapshot, entries: [])
+    package mutating func begin(_ hardState: RaftHardState, _ stateSnapshot: StateSnapshot?) {
+        self = RaftStoredState(hardState: hardState, stateSnapshot: stateSnapshot, entries: [])
     }
 
     package mutating func read(_ entry: RaftEntry) { entries.append(entry) }
@@ -182,6 +182,6 @@ extension RaftStoredState {
     /// The log of the first servers of a pool: one entry that names them. All founding voters store the same log.
     package static func founding(_ configuration: RaftConfiguration) -> RaftStoredState {
         let entry = RaftEntry(index: LogIndex(1), term: Term(1), content: .configuration(configuration), size: 0)
-        return RaftStoredState(hardState: RaftHardState(term: Term(1), votedFor: nil), snapshot: nil, entries: [entry])
+        return RaftStoredState(hardState: RaftHardState(term: Term(1), votedFor: nil), stateSnapshot: nil, entries: [entry])
     }
 }

@@ -35,11 +35,11 @@ package enum RaftMessageBody: Hashable, Sendable {
     /// `lastIndex`: the end of the sender's log. If the sender acknowledged a later entry in this term, its disk has lost that entry.
     case heartbeatAnswer(round: UInt64, lastIndex: LogIndex)
     /// One part of a snapshot, at `offset` of `totalSize` bytes.
-    case snapshotPart(
+    case stateSnapshotPart(
         index: LogIndex, term: Term, configuration: RaftConfiguration, offset: Int, totalSize: Int, data: ArraySlice<UInt8>)
     /// The sender has received the first `received` bytes of the snapshot at `index`. It reports the full size only after the snapshot is
     /// installed and durable.
-    case snapshotAnswer(index: LogIndex, received: Int)
+    case stateSnapshotAnswer(index: LogIndex, received: Int)
     /// Asks a follower that has the whole log to start an election at once (dissertation §3.10).
     case timeoutNow
     /// A follower asks the leader for a read index. The leader answers after a confirmed round of heartbeats (dissertation §6.4).

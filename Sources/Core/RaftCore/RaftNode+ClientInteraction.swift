@@ -16,8 +16,8 @@ extension RaftNode {
         if !isGathering { replicateToAll() }
     }
 
-    /// Begins to gather proposals and reads. Proposals are appended to the log, but nothing is written or sent yet. Until `endGathering` the
-    /// node takes nothing else.
+    /// Begins to gather proposals and reads. Proposals are appended to the log, but nothing is written or sent yet. Until `endGathering`
+    /// the node takes nothing else.
     package mutating func beginGathering() { isGathering = true }
 
     /// Ends the gathering. One write to the disk and one message to each peer carry all gathered proposals. One round of heartbeats, or one
@@ -241,7 +241,7 @@ extension RaftNode {
     /// The average time that this server's disk needs for a write, such as a vote.
     package var averageWriteTime: Duration { storage.averageTime }
     /// The index of the newest snapshot, or 0 without one.
-    package var snapshotIndex: LogIndex { snapshot?.index ?? .zero }
+    package var stateSnapshotIndex: LogIndex { stateSnapshot?.index ?? .zero }
     /// The configuration in force. It is the newest one in the log, committed or not (dissertation §4.1).
     package var configuration: RaftConfiguration { configurations.latest.configuration }
     /// The newest committed configuration.
@@ -253,7 +253,7 @@ extension RaftNode {
     /// The size of the entries after the snapshot, in bytes. A compaction can free that much.
     package var logBytes: Int { log.bytes - trailingBytes }
     /// The number of entries after the snapshot.
-    package var logCount: Int { Int(lastIndex.number - max(snapshotIndex, log.baseIndex).number) }
+    package var logCount: Int { Int(lastIndex.number - max(stateSnapshotIndex, log.baseIndex).number) }
     /// The size of the leader's uncommitted entries, in bytes. 0 on all other nodes.
     package var uncommittedBytes: Int { role == .leader ? leading.uncommittedBytes : 0 }
 
@@ -319,7 +319,7 @@ enum RaftBounds {
     /// A member counts as caught up if it lacks at most this many committed entries.
     static let caughtUpLag = 100
     /// The maximum number of unanswered parts of a snapshot to one follower.
-    static let snapshotPartsInFlight = 4
+    static let stateSnapshotPartsInFlight = 4
     /// The rounds of heartbeats in which a follower must write a snapshot. After that, the end of the snapshot is sent again.
     static let roundsToInstall: UInt64 = 10
     /// The maximum number of unanswered messages to one follower with entries from the disk. More of them would fill the memory.

@@ -101,9 +101,9 @@ extension RaftNode {
 
     /// Repeats an election soon if only the lost leader could still decide it.
     ///
-    /// Several followers see at the same moment that the leader's connection closes. If one of them is slow, two become candidates and split
-    /// the votes. Without this, the pool would wait for a whole election timeout. The candidates begin again by rank, far enough apart for
-    /// a disk write.
+    /// Several followers see at the same moment that the leader's connection closes. If one of them is slow, two become candidates and
+    /// split the votes. Without this, the pool would wait for a whole election timeout. The candidates begin again by rank, far enough
+    /// apart for a disk write.
     private mutating func repeatIfSplit() {
         guard let lost = ballot.lostLeader else { return }
         let others = configuration.allVoters.filter { $0 != lost }
@@ -122,7 +122,7 @@ extension RaftNode {
         votedFor = nil
         leaderOfTerm = nil
         verifiedIndex = commitIndex
-        arrivingSnapshot = nil
+        arrivingStateSnapshot = nil
         storage.stageHardState()
     }
 

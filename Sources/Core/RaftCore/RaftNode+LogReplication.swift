@@ -19,7 +19,7 @@ extension RaftNode {
     /// If the next entries are only on the disk, they are requested. They are sent when they arrive.
     mutating func replicate(to position: Int, batch: inout RecentBatch) {
         switch leading.peers[position].state {
-        case .snapshot: sendSnapshotParts(to: position)
+        case .stateSnapshot: sendStateSnapshotParts(to: position)
         case .probe:
             guard !leading.peers[position].isProbePaused else { return }
             sendAppend(to: position, batch: &batch)
@@ -40,7 +40,7 @@ extension RaftNode {
     /// Sends one message with the entries from the peer's next index on. The message is empty if there are none in memory (Raft §5.3).
     private mutating func sendAppend(to position: Int, batch: inout RecentBatch) {
         let next = leading.peers[position].nextIndex
-        guard let previousTerm = log.term(at: next.previous) else { return beginSnapshot(to: position) }
+        guard let previousTerm = log.term(at: next.previous) else { return beginStateSnapshot(to: position) }
         if !batch.hasEntries(from: next) {
             let entries = log.batch(from: next, maximumBytes: settings.messageBytes, maximumCount: settings.messageEntries)
             batch = RecentBatch(first: next, entries: entries)
@@ -71,7 +71,7 @@ extension RaftNode {
         switch leading.peers[position].state {
         case .probe: if matchIndex >= leading.peers[position].matchIndex { leading.peers[position].replicate() }
         case .replicate: leading.peers[position].freeInflight(through: matchIndex)
-        case .snapshot: if hasNoUseForSnapshot(leading.peers[position]) { leading.peers[position].replicate() }
+        case .stateSnapshot: if hasNoUseForStateSnapshot(leading.peers[position]) { leading.peers[position].replicate() }
         }
         if isNew { advanceCommit() }
         // The commit may have ended this leadership, or removed the peer.
@@ -87,7 +87,7 @@ extension RaftNode {
         let peer = leading.peers[position]
         guard previousIndex > peer.matchIndex, previousIndex < peer.nextIndex else { return }
         switch peer.state {
-        case .snapshot: return
+        case .stateSnapshot: return
         case .probe: guard previousIndex == peer.nextIndex.previous else { return }
         case .replicate: break
         }
@@ -128,7 +128,7 @@ extension RaftNode {
             guard leading.peers[position].matchIndex < log.lastIndex else { return }
             // An empty message follows the last sent entry. If the peer lacks an entry before it, the peer's answer reports that.
             sendCommit(to: position)
-        case .snapshot: rewindIfStuck(position, echo: round)
+        case .stateSnapshot: rewindIfStuck(position, echo: round)
         }
     }
 
@@ -151,7 +151,7 @@ extension RaftNode {
         switch peer.state {
         case .replicate: leading.peers[position].probe(from: peer.matchIndex.next)
         case .probe: break
-        case .snapshot: rewind(position, to: peer.transfer?.acknowledged ?? 0)
+        case .stateSnapshot: rewind(position, to: peer.transfer?.acknowledged ?? 0)
         }
     }
 }

@@ -36,7 +36,7 @@ extension RaftNode {
 
     /// Drops entries that the disk does not have any more, because a snapshot has replaced them. Followers that need them get the snapshot.
     private mutating func entriesAreGone(_ first: LogIndex) {
-        guard first <= snapshotIndex else { return }
+        guard first <= stateSnapshotIndex else { return }
         dropTrailing(through: first)
         guard role == .leader else { return }
         for position in leading.peers.indices where leading.peers[position].nextIndex == first { replicate(to: position) }

@@ -9,8 +9,8 @@ package import PoolModel
 package struct RaftNode: Sendable {
     package let id: ServerID
     let settings: RaftSettings
-    /// Whether the owner checks a leader's snapshot (`.checkSnapshot`).
-    let checksSnapshots: Bool
+    /// Whether the owner checks a leader's snapshot (`.checkStateSnapshot`).
+    let checksStateSnapshots: Bool
     /// The time at which the next piece of committed entries is handed out. Nil if none waits.
     var nextHandOut: MonotonicInstant?
     var isSecondPause = false
@@ -25,7 +25,7 @@ package struct RaftNode: Sendable {
     var votedFor: ServerID?
     var log: RaftLog
     /// The newest snapshot. Followers that are far behind receive it.
-    var snapshot: RaftSnapshot?
+    var stateSnapshot: StateSnapshot?
     /// The size in bytes of the entries that stay in the log although the snapshot contains them.
     var trailingBytes = 0
     var configurations: ConfigurationHistory
@@ -55,9 +55,9 @@ package struct RaftNode: Sendable {
     var pace = ElectionPace()
     var leading: Leadership
     var storage: StorageQueue
-    var arrivingSnapshot: SnapshotAssembly?
+    var arrivingStateSnapshot: StateSnapshotAssembly?
     /// The snapshot that is being written. No entry is applied before it is restored (hazard B12).
-    var restoring: (sequence: UInt64, snapshot: RaftSnapshot)?
+    var restoring: (sequence: UInt64, stateSnapshot: StateSnapshot)?
     var forwardedReads: ForwardedReads
     /// The first indices of the entries that are being read from the disk. Their order is never used.
     var requestedEntries: Set<LogIndex> = []
@@ -73,21 +73,21 @@ package struct RaftNode: Sendable {
     /// - Parameters:
     ///   - stored: the contents of the storage: durable, checked and contiguous.
     ///   - seed: the source of the election timeouts. It differs between servers and between runs.
-    ///   - checksSnapshots: whether the owner checks a leader's snapshot before it replaces anything.
+    ///   - checksStateSnapshots: whether the owner checks a leader's snapshot before it replaces anything.
     ///   - encode: encodes an entry of this leader. The disk and all peers then get the same bytes.
     package init(
         id: ServerID, settings: RaftSettings, stored: RaftStoredState, seed: UInt64, now: MonotonicInstant,
-        checksSnapshots: Bool = false,
+        checksStateSnapshots: Bool = false,
         encode: (@Sendable (RaftEntry) -> [UInt8])? = nil
     ) {
         precondition(settings.electionTimeoutLeast <= settings.electionTimeoutMost, "the election timeouts are reversed")
         self.id = id
         self.settings = settings
-        self.checksSnapshots = checksSnapshots
+        self.checksStateSnapshots = checksStateSnapshots
         self.encode = encode
         self.now = now
         random = SplitMix64(seed: seed)
-        let base = stored.snapshot
+        let base = stored.stateSnapshot
         let baseIndex = base?.index ?? .zero
         log = RaftLog()
         log.reset(to: baseIndex, term: base?.term ?? .zero)
@@ -98,7 +98,7 @@ package struct RaftNode: Sendable {
             log.append(entry)
             if case .configuration(let configuration) = entry.content { configurations.append(configuration, at: entry.index) }
         }
-        snapshot = base
+        stateSnapshot = base
         term = max(stored.hardState.term, log.lastTerm)
         votedFor = term == stored.hardState.term ? stored.hardState.votedFor : nil
         commitIndex = baseIndex
@@ -124,7 +124,7 @@ package struct RaftNode: Sendable {
         case .timePassed:
             timePassed()
             if nextHandOut != nil { handOut() }
-        case .snapshotChecked(let index, let refusal): snapshotChecked(index, refusal: refusal)
+        case .stateSnapshotChecked(let index, let refusal): stateSnapshotChecked(index, refusal: refusal)
         case .received(let message, let sender): receive(message, from: sender)
         case .writeCompleted(let sequence): writeCompleted(through: sequence)
         case .entriesRead(let first, let entries): entriesRead(from: first, entries)
@@ -201,11 +201,11 @@ extension RaftNode {
         case .heartbeat(let commit, let round): receiveHeartbeat(commit: commit, round: round, from: sender)
         case .heartbeatAnswer(let round, let lastIndex):
             receiveHeartbeatAnswer(round: round, lastIndex: lastIndex, from: sender)
-        case .snapshotPart(let index, let term, let configuration, let offset, let totalSize, let data):
-            let part = SnapshotPart(
+        case .stateSnapshotPart(let index, let term, let configuration, let offset, let totalSize, let data):
+            let part = StateSnapshotPart(
                 index: index, term: term, configuration: configuration, offset: offset, totalSize: totalSize, data: data)
-            receiveSnapshotPart(part, from: sender)
-        case .snapshotAnswer(let index, let received): receiveSnapshotAnswer(index: index, received: received, from: sender)
+            receiveStateSnapshotPart(part, from: sender)
+        case .stateSnapshotAnswer(let index, let received): receiveStateSnapshotAnswer(index: index, received: received, from: sender)
         case .timeoutNow: receiveTimeoutNow(from: sender)
         case .readIndexRequest(let context): receiveReadIndexRequest(context: context, from: sender)
         case .readIndexAnswer(let context, let index): receiveReadIndexAnswer(context: context, index: index, from: sender)
@@ -229,7 +229,7 @@ extension RaftNode {
         case .append(let previousIndex, _, _, _):
             emit(.appendRefused(previousIndex: previousIndex, hintIndex: .zero, hintTerm: .zero), to: sender)
         case .heartbeat(_, let round): emit(.heartbeatAnswer(round: round, lastIndex: log.lastIndex), to: sender)
-        case .snapshotPart(let index, _, _, _, _, _): emit(.snapshotAnswer(index: index, received: 0), to: sender)
+        case .stateSnapshotPart(let index, _, _, _, _, _): emit(.stateSnapshotAnswer(index: index, received: 0), to: sender)
         default: break
         }
     }
@@ -259,15 +259,15 @@ extension RaftNode {
         case .appendRefused(let previousIndex, let hintIndex, _):
             return isWithinBounds(previousIndex) && isWithinBounds(hintIndex) ? nil : "the message refers to a log entry that cannot exist"
         case .heartbeat(let commit, _): return isWithinBounds(commit) ? nil : "the message confirms a log entry that cannot exist"
-        case .snapshotPart(let index, let snapshotTerm, let configuration, let offset, let totalSize, let data):
-            guard index > .zero, isWithinReach(index), snapshotTerm <= message.term else {
+        case .stateSnapshotPart(let index, let stateSnapshotTerm, let configuration, let offset, let totalSize, let data):
+            guard index > .zero, isWithinReach(index), stateSnapshotTerm <= message.term else {
                 return "the pool data in the message refers to a log entry that cannot exist"
             }
             guard !configuration.voters.isEmpty else { return "it contains pool data that lists no voting server" }
             return faultInPart(offset: offset, totalSize: totalSize, count: data.count)
         case .entriesLost(let matchIndex): return isWithinBounds(matchIndex) ? nil : "the message refers to a log entry that cannot exist"
         case .readIndexAnswer(_, let index): return isWithinBounds(index) ? nil : "the message refers to a log entry that cannot exist"
-        case .preVoteAnswer, .voteAnswer, .heartbeatAnswer, .snapshotAnswer, .timeoutNow, .readIndexRequest, .readIndexRefused:
+        case .preVoteAnswer, .voteAnswer, .heartbeatAnswer, .stateSnapshotAnswer, .timeoutNow, .readIndexRequest, .readIndexRefused:
             return nil
         }
     }
@@ -310,7 +310,7 @@ extension RaftNode {
     }
 
     private func faultInPart(offset: Int, totalSize: Int, count: Int) -> String? {
-        guard (0...settings.snapshotBytes).contains(totalSize) else {
+        guard (0...settings.stateSnapshotBytes).contains(totalSize) else {
             return "the snapshot of the pool's state has the invalid size of \(totalSize) bytes"
         }
         guard offset >= 0 else { return "it has snapshot data at a negative offset" }

@@ -10,7 +10,7 @@ package struct RaftProgress: Hashable, Sendable {
         /// The logs agree. The leader sends messages without waiting for the answers, up to a window.
         case replicate
         /// The member is so far behind that it receives a snapshot, in parts.
-        case snapshot
+        case stateSnapshot
     }
 
     /// The last entry that is known to be durable on the member and equal to the leader's.
@@ -37,8 +37,8 @@ package struct RaftProgress: Hashable, Sendable {
 /// The transfer of a snapshot to one follower.
 ///
 /// A transfer keeps its snapshot. A compaction in the meantime must not restart it (hazard L7).
-struct SnapshotTransfer: Sendable {
-    let snapshot: RaftSnapshot
+struct StateSnapshotTransfer: Sendable {
+    let stateSnapshot: StateSnapshot
     /// The number of bytes that the follower has received in order.
     var acknowledged = 0
     /// The number of bytes that were sent.
@@ -66,7 +66,7 @@ struct PeerProgress: Sendable {
     var inflight: Deque<LogIndex> = []
     /// The last commit index that was sent.
     var sentCommit: LogIndex = .zero
-    var transfer: SnapshotTransfer?
+    var transfer: StateSnapshotTransfer?
     var lastContact: MonotonicInstant
     /// The newest round of heartbeats that the member has answered in this term.
     var confirmedRound: UInt64 = 0

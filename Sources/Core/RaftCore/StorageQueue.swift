@@ -36,8 +36,8 @@ struct StorageQueue: Sendable {
     private var isHardStateStaged = false
     /// The sequence of the last write with a term and a vote.
     private var hardStateSequence: UInt64 = 0
-    private var stagedSnapshot: RaftSnapshot?
-    private var stagedSnapshotReplacesLog = false
+    private var stagedStateSnapshot: StateSnapshot?
+    private var stagedStateSnapshotReplacesLog = false
     private var stagedTruncation: LogIndex?
     private var stagedEntries: [RaftEntry] = []
     private var stagedEnvelopes: [Envelope] = []
@@ -51,7 +51,7 @@ struct StorageQueue: Sendable {
     var oldestSequence: UInt64? { outstanding.first?.sequence }
 
     private var hasStagedWrite: Bool {
-        isHardStateStaged || stagedSnapshot != nil || stagedTruncation != nil || !stagedEntries.isEmpty
+        isHardStateStaged || stagedStateSnapshot != nil || stagedTruncation != nil || !stagedEntries.isEmpty
     }
 
     /// Whether the present term and vote are durable.
@@ -76,9 +76,9 @@ struct StorageQueue: Sendable {
     /// Adds a snapshot to this step's write.
     ///
     /// - Parameter replacesLog: whether the entries after the snapshot are removed too, because they do not continue it.
-    mutating func stage(_ snapshot: RaftSnapshot, replacesLog: Bool, committed: LogIndex) {
-        stagedSnapshot = snapshot
-        stagedSnapshotReplacesLog = replacesLog
+    mutating func stage(_ stateSnapshot: StateSnapshot, replacesLog: Bool, committed: LogIndex) {
+        stagedStateSnapshot = stateSnapshot
+        stagedStateSnapshotReplacesLog = replacesLog
         if replacesLog { forgetDurability(from: committed.next) }
     }
 
@@ -99,12 +99,12 @@ struct StorageQueue: Sendable {
             lastSequence += 1
             if isHardStateStaged { hardStateSequence = lastSequence }
             write = RaftWrite(
-                sequence: lastSequence, hardState: isHardStateStaged ? hardState : nil, snapshot: stagedSnapshot,
-                snapshotReplacesLog: stagedSnapshotReplacesLog,
-                keptAfter: stagedSnapshot == nil || stagedSnapshotReplacesLog ? nil : logBase, truncateFrom: stagedTruncation,
+                sequence: lastSequence, hardState: isHardStateStaged ? hardState : nil, stateSnapshot: stagedStateSnapshot,
+                stateSnapshotReplacesLog: stagedStateSnapshotReplacesLog,
+                keptAfter: stagedStateSnapshot == nil || stagedStateSnapshotReplacesLog ? nil : logBase, truncateFrom: stagedTruncation,
                 entries: stagedEntries)
-            let lastIndex = stagedEntries.last?.index ?? stagedSnapshot?.index ?? .zero
-            let isTimed = outstanding.isEmpty && stagedSnapshot == nil
+            let lastIndex = stagedEntries.last?.index ?? stagedStateSnapshot?.index ?? .zero
+            let isTimed = outstanding.isEmpty && stagedStateSnapshot == nil
             outstanding.append(Outstanding(sequence: lastSequence, lastIndex: lastIndex, issuedAt: now, isTimed: isTimed))
             clearStagedWrite()
         }
@@ -117,8 +117,8 @@ struct StorageQueue: Sendable {
 
     private mutating func clearStagedWrite() {
         isHardStateStaged = false
-        stagedSnapshot = nil
-        stagedSnapshotReplacesLog = false
+        stagedStateSnapshot = nil
+        stagedStateSnapshotReplacesLog = false
         stagedTruncation = nil
         stagedEntries = []
     }
@@ -175,7 +175,7 @@ extension RaftNode {
 
     mutating func writeCompleted(through sequence: UInt64) {
         let released = storage.complete(through: sequence, at: now)
-        if let restoring, restoring.sequence <= sequence { finishRestore(restoring.snapshot) }
+        if let restoring, restoring.sequence <= sequence { finishRestore(restoring.stateSnapshot) }
         release(released)
         countOwnVoteIfDurable()
         if role == .leader { advanceCommit() }

@@ -50,12 +50,12 @@ package enum DomainConfigurationText {
         guard bytes.count <= ConfigurationLimits.textBytes else {
             throw DomainConfigurationError(
                 file: file, at: start, cause: "The file is larger than \(ConfigurationLimits.textBytes >> 20) MiB.",
-                cure: "Check that you chose the right file, or shorten it.")
+                remedy: "Check that you chose the right file, or shorten it.")
         }
         if let position = positionOfInvalidByte(in: bytes) {
             throw DomainConfigurationError(
                 file: file, at: position, cause: "The file is not in UTF-8.",
-                cure: "Convert it, for example with `iconv -f LATIN1 -t UTF-8`.")
+                remedy: "Convert it, for example with `iconv -f LATIN1 -t UTF-8`.")
         }
         var parser = ConfigurationParser(bytes, file: file)
         let assignments = try parser.parseAssignments()

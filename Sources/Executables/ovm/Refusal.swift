@@ -25,7 +25,7 @@ enum Refusal {
         switch error {
         case let error as EnvironmentError: error.message
         case let error as SetupError: error.message
-        case let error as StorageError: error.message
+        case let error as LogStoreError: error.message
         case let error as HypervisorError: error.message
         case let error as XenUnavailable: error.message
         case let error as HypervisorRefusal: error.message

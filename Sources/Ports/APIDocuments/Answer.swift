@@ -1,6 +1,6 @@
-/// The pool state that an answer reflects. Each answer has it under the key `answer` and in the headers `Ovm-Master`, `Ovm-Term`,
+/// The pool state that an answer reflects. Each answer has it under the key `meta` and in the headers `Ovm-Master`, `Ovm-Term`,
 /// `Ovm-Index` and `Ovm-Servers`.
-package struct AnswerReflection: Codable, Hashable, Sendable {
+package struct ResponseMeta: Codable, Hashable, Sendable {
     /// The name of the Server Pool Master, as far as the answering server knows; absent if it knows none.
     package var master: String?
     package var term: UInt64
@@ -17,14 +17,14 @@ package struct AnswerReflection: Codable, Hashable, Sendable {
     }
 }
 
-extension AnswerReflection {
-    /// Adds the key `answer` to the JSON of a document. The document must be an object. It uses no encoder, because every
+extension ResponseMeta {
+    /// Adds the key `meta` to the JSON of a document. The document must be an object. It uses no encoder, because every
     /// answer has this key.
     package func joined(to document: [UInt8]) -> [UInt8] {
         precondition(document.first == UInt8(ascii: "{"), "an answer's document is no JSON object")
         var json: [UInt8] = []
         json.reserveCapacity(document.count + 128)
-        json.append(contentsOf: "{\"answer\":{\"index\":".utf8)
+        json.append(contentsOf: "{\"meta\":{\"index\":".utf8)
         json.append(contentsOf: String(index).utf8)
         if let master {
             json.append(contentsOf: ",\"master\":".utf8)
@@ -43,31 +43,31 @@ extension AnswerReflection {
     }
 }
 
-/// A document with the state that it reflects. Its JSON has the document's own keys and `answer`.
+/// A document with the state that it reflects. Its JSON has the document's own keys and `meta`.
 package struct Answered<Document> {
     package var document: Document
-    package var answer: AnswerReflection
+    package var meta: ResponseMeta
 
-    package init(_ document: Document, answer: AnswerReflection) {
+    package init(_ document: Document, meta: ResponseMeta) {
         self.document = document
-        self.answer = answer
+        self.meta = meta
     }
 
-    private enum Key: String, CodingKey { case answer }
+    private enum Key: String, CodingKey { case meta }
 }
 
 extension Answered: Encodable where Document: Encodable {
     package func encode(to encoder: any Encoder) throws {
         try document.encode(to: encoder)
         var container = encoder.container(keyedBy: Key.self)
-        try container.encode(answer, forKey: .answer)
+        try container.encode(meta, forKey: .meta)
     }
 }
 
 extension Answered: Decodable where Document: Decodable {
     package init(from decoder: any Decoder) throws {
         document = try Document(from: decoder)
-        answer = try decoder.container(keyedBy: Key.self).decode(AnswerReflection.self, forKey: .answer)
+        meta = try decoder.container(keyedBy: Key.self).decode(ResponseMeta.self, forKey: .meta)
     }
 }
 

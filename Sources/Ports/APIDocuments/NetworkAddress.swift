@@ -6,7 +6,7 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
     package let port: Int
 
     /// The query port of a server, unless its operator has chosen another one.
-    package static let standardQueryPort = 4443
+    package static let standardAPIPort = 4443
     /// The greatest length of an address text, in bytes.
     package static let longest = 254
 

@@ -9,7 +9,7 @@ package struct ProblemDocument: Codable, Hashable, Sendable {
     /// One sentence that says what happened, and one that says what to do.
     package var detail: String
     /// Only the sentence that says what to do.
-    package var cure: String
+    package var remedy: String
     /// The stable identifier of the pool's refusal, such as `machine-name-taken`; absent if the request did not reach the pool.
     package var refusal: String?
     /// The line of an error in a vm.cfg, counted from 1.
@@ -21,14 +21,14 @@ package struct ProblemDocument: Codable, Hashable, Sendable {
     /// The reason of each server, if no server can start the machine.
     package var servers: [ServerExplanationDocument]?
     /// Absent if the request did not reach the pool.
-    package var answer: AnswerReflection?
+    package var meta: ResponseMeta?
 
-    package init(_ kind: ProblemKind, cause: String, cure: String) {
+    package init(_ kind: ProblemKind, cause: String, remedy: String) {
         type = kind.type
         title = kind.title
         status = kind.status
-        detail = cure.isEmpty ? cause : "\(cause) \(cure)"
-        self.cure = cure
+        detail = remedy.isEmpty ? cause : "\(cause) \(remedy)"
+        self.remedy = remedy
     }
 
     /// The kind of the problem; nil for a type that this version does not know.

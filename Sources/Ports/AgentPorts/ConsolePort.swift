@@ -145,7 +145,7 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
     }
 
     /// The advice. It is empty if no advice fits all causes.
-    package var cure: String {
+    package var remedy: String {
         switch self {
         case .notRunning: "Start the virtual machine, then try again."
         case .noConsole: "Stop the machine, and add `serial = 'pty'` to its vm.cfg with `ovm vm edit`. Then start the machine again."
@@ -163,5 +163,5 @@ package enum ConsoleFailure: Error, Hashable, Sendable {
         }
     }
 
-    package var message: String { cure.isEmpty ? cause : "\(cause) \(cure)" }
+    package var message: String { remedy.isEmpty ? cause : "\(cause) \(remedy)" }
 }

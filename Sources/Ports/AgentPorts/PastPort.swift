@@ -17,12 +17,12 @@ package protocol PastPort: Sendable {
 /// The start of a replay.
 package struct PastBeginning: Hashable, Sendable {
     /// Nil for the start of the log, before its first entry.
-    package let snapshot: RaftSnapshot?
+    package let stateSnapshot: StateSnapshot?
     /// The first index whose state can still be restored.
     package let first: LogIndex
 
-    package init(snapshot: RaftSnapshot?, first: LogIndex) {
-        self.snapshot = snapshot
+    package init(stateSnapshot: StateSnapshot?, first: LogIndex) {
+        self.stateSnapshot = stateSnapshot
         self.first = first
     }
 }
@@ -34,5 +34,5 @@ package enum PastError: Error, Hashable, Sendable {
     /// The log is not stored up to this index yet. It ends at `last`.
     case notStored(last: LogIndex)
     /// The storage failed, or holds a damaged row.
-    case failed(StorageError)
+    case failed(LogStoreError)
 }

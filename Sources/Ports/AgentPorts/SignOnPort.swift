@@ -118,7 +118,7 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     /// The provider refused the login, or its proof is not valid.
     case refused(cause: String)
     /// The provider's proof is not valid because of a setting or a clock, so another attempt would fail too.
-    case mismatched(cause: String, cure: String)
+    case mismatched(cause: String, remedy: String)
     /// Too many logins wait for the provider.
     case tooMany
 
@@ -132,7 +132,7 @@ package enum SignOnFailure: Error, Hashable, Sendable {
     }
 
     /// The advice.
-    package var cure: String {
+    package var remedy: String {
         switch self {
         case .absent: "Log in with a password (`ovm login`), or ask an administrator to set up sso.json on each server."
         case .notConfigured: "Ask an administrator to correct sso.json. Until this is fixed, log in with a password: `ovm login`."
@@ -140,7 +140,7 @@ package enum SignOnFailure: Error, Hashable, Sendable {
         case .unsuitable:
             "Ask an administrator to check sso.json and the identity provider. Until this is fixed, log in with a password: `ovm login`."
         case .refused: "Log in again. If that fails, ask an administrator for help."
-        case .mismatched(_, let cure): cure
+        case .mismatched(_, let remedy): remedy
         case .tooMany: "Try again in a few seconds."
         }
     }

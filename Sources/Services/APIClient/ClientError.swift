@@ -4,16 +4,16 @@ import OpenSSLTransport
 /// An error of a request to the query port.
 package enum ClientError: Error, Hashable, Sendable {
     /// No server answered, or none of them knows a Server Pool Master. Nothing was changed. `cause` has one line for each server.
-    /// `cure` is nil if these lines have their own advice.
-    case unreachable(cause: String, cure: String? = ClientError.cureOfNoMaster)
+    /// `remedy` is nil if these lines have their own advice.
+    case unreachable(cause: String, remedy: String? = ClientError.remedyOfNoMaster)
     /// The request was sent, but it is unknown whether it was carried out.
     case outcomeUnknown(cause: String)
     /// The request started this task, but no server reports its result.
     case taskOutOfReach(UInt64)
     /// The pool refused the request.
     case problem(ProblemDocument)
-    /// The answer is not usable for this program. The request has changed nothing. `cure` is nil if no advice fits.
-    case badAnswer(cause: String, cure: String? = ClientError.cureOfOtherVersion)
+    /// The answer is not usable for this program. The request has changed nothing. `remedy` is nil if no advice fits.
+    case badAnswer(cause: String, remedy: String? = ClientError.remedyOfOtherVersion)
     /// The caller cancelled the request.
     case cancelled
     /// The task of the request failed or was cancelled.
@@ -22,24 +22,24 @@ package enum ClientError: Error, Hashable, Sendable {
     case badRequest(cause: String)
 
     private static let noMaster = "No Server Pool Master can be reached."
-    package static let cureOfNoMaster =
+    package static let remedyOfNoMaster =
         """
         If agents are down, start them: `systemctl start ovm-agent`. The pool needs more than half of its voting servers to elect a master.
         """
-    package static let cureOfOtherVersion = "Check that this computer and the server run the same version of ovm."
-    static let cureOfUnresolvedHost = "Check DNS and /etc/hosts on this computer."
-    static let cureOfBug = "Report this as a bug in ovm."
+    package static let remedyOfOtherVersion = "Check that this computer and the server run the same version of ovm."
+    static let remedyOfUnresolvedHost = "Check DNS and /etc/hosts on this computer."
+    static let remedyOfBug = "Report this as a bug in ovm."
 
     /// The error for a failure of a type that no function of this module throws.
     static func unexpected(_ error: any Error, in operation: String) -> ClientError {
-        .badAnswer(cause: "\(operation) failed with an unexpected error (\(error)).", cure: cureOfBug)
+        .badAnswer(cause: "\(operation) failed with an unexpected error (\(error)).", remedy: remedyOfBug)
     }
 
     /// One line, with one or more sentences for the cause and one for the remedy.
     package var message: String {
         switch self {
-        case .unreachable(let cause, let cure):
-            ([Self.noMaster] + cause.split(separator: "\n").map(String.init) + [cure].compactMap(\.self)).joined(separator: " ")
+        case .unreachable(let cause, let remedy):
+            ([Self.noMaster] + cause.split(separator: "\n").map(String.init) + [remedy].compactMap(\.self)).joined(separator: " ")
         case .outcomeUnknown(let cause):
             "The outcome of the request is unknown. \(cause) Wait a moment, then check the result. "
                 + "If the command did not do all of its work, repeat it."
@@ -50,8 +50,8 @@ package enum ClientError: Error, Hashable, Sendable {
             """
         case .problem(let problem):
             problem.commandLineDetail
-        case .badAnswer(let cause, let cure):
-            cure.map { "\(cause) \($0)" } ?? cause
+        case .badAnswer(let cause, let remedy):
+            remedy.map { "\(cause) \($0)" } ?? cause
         case .cancelled:
             "The request was cancelled before its answer arrived. Check whether your request was carried out. If not, repeat the command."
         case .taskFailed(let cause), .badRequest(let cause):
@@ -61,14 +61,14 @@ package enum ClientError: Error, Hashable, Sendable {
 
     /// The message for places that can show several lines. Each server that was tried has its own line.
     package var lines: [String] {
-        guard case .unreachable(let cause, let cure) = self else { return [message] }
-        return [Self.noMaster] + cause.split(separator: "\n").map { "  \($0)" } + [cure].compactMap(\.self)
+        guard case .unreachable(let cause, let remedy) = self else { return [message] }
+        return [Self.noMaster] + cause.split(separator: "\n").map { "  \($0)" } + [remedy].compactMap(\.self)
     }
 
     /// The same error with other advice in place of the advice to start the agents. All other errors stay as they are.
-    package func withCureOfNoMaster(_ cure: String?) -> ClientError {
+    package func withRemedyOfNoMaster(_ remedy: String?) -> ClientError {
         guard case .unreachable(let cause, .some) = self else { return self }
-        return .unreachable(cause: cause, cure: cure)
+        return .unreachable(cause: cause, remedy: remedy)
     }
 
     /// The exit status of a command: 1 refused, 3 no master reachable, 4 outcome unknown.

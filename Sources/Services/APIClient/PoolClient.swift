@@ -51,7 +51,7 @@ package struct PoolClient: Sendable {
             guard pages < Self.pagesOfList else {
                 throw .badAnswer(
                     cause: "The command read \(pages) pages of the list \(path) without reaching the last page.",
-                    cure: ClientError.cureOfBug)
+                    remedy: ClientError.remedyOfBug)
             }
             list.append(try await read(Document.self, path + (path.contains("?") ? "&" : "?") + "after=\(PercentText.encode(next))"))
             pages += 1
@@ -78,7 +78,7 @@ package struct PoolClient: Sendable {
         do {
             return try APIJSON.encode(document)
         } catch {
-            throw .badRequest(cause: "The request cannot be encoded as JSON (\(error)). \(ClientError.cureOfBug)")
+            throw .badRequest(cause: "The request cannot be encoded as JSON (\(error)). \(ClientError.remedyOfBug)")
         }
     }
 

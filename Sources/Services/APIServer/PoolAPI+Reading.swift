@@ -34,7 +34,7 @@ extension PoolAPI {
             return reply(document, read, consistency)
         } catch {
             var refusal = error
-            refusal.problem.answer = read.answer
+            refusal.problem.meta = read.meta
             refusal.stateAge = read.age
             throw refusal
         }
@@ -52,14 +52,14 @@ extension PoolAPI {
         _ document: some Encodable & Sendable, _ read: Reading<Source>, _ consistency: ReadConsistency, status: Int = 200,
         headers: [APIReply.Header] = []
     ) -> APIReply {
-        let headers = headers + APIReply.headers(of: read.answer) + Self.headers(ofAge: read.age, consistency)
-        return .json(document, answer: read.answer, version: read.version, status: status, headers: headers)
+        let headers = headers + APIReply.headers(of: read.meta) + Self.headers(ofAge: read.age, consistency)
+        return .json(document, meta: read.meta, version: read.version, status: status, headers: headers)
     }
 
     /// The result of a view, with the state that it reflects.
     struct Reading<Document: Sendable>: Sendable {
         let document: Document
-        let answer: AnswerReflection
+        let meta: ResponseMeta
         let age: Duration?
         /// The version of the request's object; nil if the object has none.
         let version: LogIndex?
@@ -91,7 +91,7 @@ extension PoolAPI {
     }
 
     private static let rightsChanged = APIRefusal(
-        .unauthenticated, cause: "Your account's permissions have changed since this connection was opened.", cure: "Connect again.")
+        .unauthenticated, cause: "Your account's permissions have changed since this connection was opened.", remedy: "Connect again.")
 
     /// Reads the state without a check of the caller.
     ///
@@ -99,9 +99,9 @@ extension PoolAPI {
     ///   - sight: the objects that the document may show.
     ///   - subject: the object whose version the answer gets.
     func look<Document: Sendable>(
-        _ consistency: ReadConsistency, seenBy sight: Sight, about subject: APISubject? = nil, _ view: @escaping View<Document>
+        _ consistency: ReadConsistency, seenBy visibility: Visibility, about subject: APISubject? = nil, _ view: @escaping View<Document>
     ) async throws(APIRefusal) -> Reading<Document> {
-        switch await pool.read(consistency, seenBy: sight, { Self.reading($0, $1, about: subject, view) }) {
+        switch await pool.read(consistency, seenBy: visibility, { Self.reading($0, $1, about: subject, view) }) {
         case .value(let result, _): return try result.get()
         case .refused(let cause, let context): throw Self.notTaken(cause, context)
         }
@@ -110,13 +110,13 @@ extension PoolAPI {
     static func reading<Document: Sendable>(
         _ state: PoolView, _ context: AnswerContext, about subject: APISubject?, _ view: View<Document>
     ) -> Result<Reading<Document>, APIRefusal> {
-        let answer = AnswerReflection(context, in: state)
+        let answer = ResponseMeta(context, in: state)
         do throws(APIRefusal) {
             let version = subject.flatMap { state.version(of: $0) }
-            return .success(Reading(document: try view(state, context), answer: answer, age: context.age, version: version))
+            return .success(Reading(document: try view(state, context), meta: answer, age: context.age, version: version))
         } catch {
             var refusal = error
-            refusal.problem.answer = answer
+            refusal.problem.meta = answer
             refusal.stateAge = context.age
             return .failure(refusal)
         }
@@ -137,7 +137,7 @@ extension PoolAPI {
     }
 }
 
-extension AnswerReflection {
+extension ResponseMeta {
     /// Creates the description of the state that an answer reflects. The master's name comes from that state.
     init(_ context: AnswerContext, in state: PoolView) {
         let master = context.mastership.master.flatMap(state.nameOfServer)?.text

@@ -11,7 +11,7 @@ extension PoolAPI {
         let result: CommandResult
         let index: LogIndex
         /// The objects that the writer saw before.
-        let sight: Sight
+        let visibility: Visibility
     }
 
     /// Writes a command for the request's caller.
@@ -26,21 +26,21 @@ extension PoolAPI {
     ) async throws(APIRefusal) -> Written {
         let key = try request.clientKey().map { Self.idempotencyKey($0, request.method, request.path, body: body) }
         // At a login or a join there is no caller yet, and the answer shows nothing of the pool's objects.
-        let sight = request.reader?.sight ?? .nothing
+        let visibility = request.reader?.visibility ?? .nothing
         let entry = PoolEntry(
             command: command, principal: principal, proposedAt: clock.now().wall, reason: try request.reason(), idempotency: key,
             expected: try await expectedVersion(request))
         let caller = request.reader?.caller
-        if let caller { try await admit(entry, by: caller, seenBy: sight) }
+        if let caller { try await admit(entry, by: caller, seenBy: visibility) }
         let written = await pool.write(command, principal: principal, reason: entry.reason, idempotency: key, expected: entry.expected)
         switch written.answer {
         case .outcome(.done(let result), let index):
             request.commits.noteCommit()
             await recordChange(command, by: principal, at: index, request)
-            return Written(result: result, index: index, sight: sight)
+            return Written(result: result, index: index, visibility: visibility)
         case .outcome(.refused(let refusal), _):
             if let caller { writes.noteRefusal(of: caller, at: clock.now().monotonic) }
-            throw await refused(refusal, by: written.context, command, seenBy: sight)
+            throw await refused(refusal, by: written.context, command, seenBy: visibility)
         case .notTaken(let cause): throw Self.notTaken(cause, written.context)
         case .unknown(let cause):
             recordUnknownOutcome(of: command, by: principal, request)
@@ -49,10 +49,10 @@ extension PoolAPI {
     }
 
     /// Refuses a write before it reaches the log.
-    private func admit(_ entry: PoolEntry, by caller: Caller, seenBy sight: Sight) async throws(APIRefusal) {
+    private func admit(_ entry: PoolEntry, by caller: Caller, seenBy visibility: Visibility) async throws(APIRefusal) {
         if writes.needsRehearsal(entry, by: caller, at: clock.now().monotonic) {
             switch await pool.rehearse(entry) {
-            case .value(let refusal?, let context): throw await refused(refusal, by: context, entry.command, seenBy: sight)
+            case .value(let refusal?, let context): throw await refused(refusal, by: context, entry.command, seenBy: visibility)
             case .value(nil, _): break
             case .refused(let cause, let context): throw Self.notTaken(cause, context)
             }
@@ -65,7 +65,7 @@ extension PoolAPI {
         APIRefusal(
             .outcomeUnknown,
             cause: "The result of the request is unknown. \(SentenceText.of(cause))",
-            cure: """
+            remedy: """
                 Check whether your request was carried out. If you call the API directly, it is safe to repeat the request with the same \
                 \(APIHeader.idempotencyKey).
                 """)
@@ -104,7 +104,7 @@ extension PoolAPI {
         _ written: Written, about subject: APISubject? = nil, _ view: @escaping View<Document>
     ) async throws(APIRefusal) -> Reading<Document> {
         do throws(APIRefusal) {
-            return try await look(.stale, seenBy: written.sight, about: subject, view)
+            return try await look(.stale, seenBy: written.visibility, about: subject, view)
         } catch {
             guard error.problem.kind == .notFound else { throw error }
             return try await lookBack(written, about: subject, view)
@@ -116,9 +116,9 @@ extension PoolAPI {
     ) async throws(APIRefusal) -> Reading<Document> {
         let context = try await look(.stale, seenBy: .nothing) { _, context throws(APIRefusal) in context }.document
         do {
-            let state = try await pool.span(from: written.index, through: written.index, seenBy: written.sight).after
+            let state = try await pool.span(from: written.index, through: written.index, seenBy: written.visibility).after
             return Reading(
-                document: try view(state, context), answer: AnswerReflection(context, in: state), age: nil,
+                document: try view(state, context), meta: ResponseMeta(context, in: state), age: nil,
                 version: subject.flatMap { state.version(of: $0) })
         } catch {
             throw Self.deletedSince(written.index)
@@ -129,7 +129,7 @@ extension PoolAPI {
     static func deletedSince(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
             .gone, cause: "Your change succeeded (log index \(index)), but somebody has since deleted the item that you changed.",
-            cure: "To see who deleted it, send GET /v1/events?since=\(index).")
+            remedy: "To see who deleted it, send GET /v1/events?since=\(index).")
     }
 
     /// Returns the client's idempotency key with a digest of method, path and body.
@@ -139,12 +139,12 @@ extension PoolAPI {
 
     /// Converts a refusal of the pool into a problem. If no server fits, the problem has each server's reason.
     private func refused(
-        _ refusal: PoolRefusal, by context: AnswerContext, _ command: PoolCommand, seenBy sight: Sight
+        _ refusal: PoolRefusal, by context: AnswerContext, _ command: PoolCommand, seenBy visibility: Visibility
     ) async -> APIRefusal {
         var problem = APIRefusal(refusal)
-        let read = await pool.read(.stale, seenBy: sight) {
-            state, _ -> (AnswerReflection, [ServerExplanationDocument]?, ProblemDocument?) in
-            let answer = AnswerReflection(context, in: state)
+        let read = await pool.read(.stale, seenBy: visibility) {
+            state, _ -> (ResponseMeta, [ServerExplanationDocument]?, ProblemDocument?) in
+            let answer = ResponseMeta(context, in: state)
             let unknown = Self.unknownName(refusal.type, command, in: state)?.problem
             guard refusal.type == .noServerFits, let decision = Self.decision(behind: command, in: state) else {
                 return (answer, nil, unknown)
@@ -152,8 +152,8 @@ extension PoolAPI {
             return (answer, decision.servers, nil)
         }
         if case .value((let answer, let servers, let unknown), _) = read {
-            if let unknown { (problem.problem.detail, problem.problem.cure) = (unknown.detail, unknown.cure) }
-            problem.problem.answer = answer
+            if let unknown { (problem.problem.detail, problem.problem.remedy) = (unknown.detail, unknown.remedy) }
+            problem.problem.meta = answer
             problem.problem.servers = servers
         }
         return problem
@@ -198,12 +198,12 @@ extension PoolAPI {
 
 extension APIRefusal {
     /// Creates a problem from a refusal of the state machine. The refusal's type decides the problem's type. Its first sentence is the
-    /// cause, and all others are the cure. If no server fits, the sentences about each server also belong to the cause.
+    /// cause, and all others are the remedy. If no server fits, the sentences about each server also belong to the cause.
     init(_ refusal: PoolRefusal) {
         let sentences = refusal.message.split(separator: ". ")
-        let cure = sentences.dropFirst().drop { refusal.type == .noServerFits && $0.hasPrefix("Server ") }
-        let cause = sentences.dropLast(cure.count).joined(separator: ". ")
-        self.init(Self.kind(of: refusal.type), cause: PoolAPI.sentence(cause), cure: cure.joined(separator: ". "))
+        let remedy = sentences.dropFirst().drop { refusal.type == .noServerFits && $0.hasPrefix("Server ") }
+        let cause = sentences.dropLast(remedy.count).joined(separator: ". ")
+        self.init(Self.kind(of: refusal.type), cause: PoolAPI.sentence(cause), remedy: remedy.joined(separator: ". "))
         problem.detail = refusal.message
         problem.refusal = refusal.type.rawValue
     }

@@ -13,10 +13,10 @@ package final class PoolAPI: Sendable {
     let pool: PoolAccess
     let issuer: CurrentAuthority
     let clock: any ClockPort
-    let streams: EventStreamSeats
+    let streams: ConcurrencyLimit
     let mirrors = LiveMirrors()
-    let readyPatience: Duration
-    let gates: ClientGates
+    let readyTimeout: Duration
+    let rateLimiter: ClientRateLimiter
     let monitoring: APIMonitoring
     let review: HypervisorReview
     let consoles: any ConsoleGateway
@@ -25,15 +25,15 @@ package final class PoolAPI: Sendable {
     let volumes: any VolumePort
     let pages: (any PageSource)?
     /// For the web UI. One mirror serves many of these streams, so they cost less than event streams.
-    let watchSeats = EventStreamSeats(most: APILimits.watches, mostOfPrincipal: APILimits.watchesOfPrincipal)
-    let usageSeats = EventStreamSeats(most: APILimits.usageRequests, mostOfPrincipal: APILimits.usageRequestsOfPrincipal)
-    let uploadSeats = EventStreamSeats(most: APILimits.uploads, mostOfPrincipal: APILimits.uploadsOfPrincipal)
-    let consoleSeats = EventStreamSeats(most: APILimits.consoles, mostOfPrincipal: APILimits.consolesOfPrincipal)
+    let watchLimit = ConcurrencyLimit(most: APILimits.watches, mostOfPrincipal: APILimits.watchesOfPrincipal)
+    let usageLimit = ConcurrencyLimit(most: APILimits.usageRequests, mostOfPrincipal: APILimits.usageRequestsOfPrincipal)
+    let uploadLimit = ConcurrencyLimit(most: APILimits.uploads, mostOfPrincipal: APILimits.uploadsOfPrincipal)
+    let consoleLimit = ConcurrencyLimit(most: APILimits.consoles, mostOfPrincipal: APILimits.consolesOfPrincipal)
     let audit: AuditLog
     let passwords = PasswordDesk()
-    let logins = LoginGates()
+    let logins = LoginRateLimiter()
     let metrics: APIMetrics
-    let writes = WriteGates()
+    let writes = WriteRateLimiter()
     private let lanes = AccountLanes()
     let table = RouteTable(routes: PoolAPI.routes)
 
@@ -43,7 +43,7 @@ package final class PoolAPI: Sendable {
     ///   - issuer: the pool's authority, which issues certificates for joining servers.
     ///   - clock: measures time limits. The clocks of joining servers are compared with it.
     ///   - requestsPerSecond: the request rate that each account or server may have in the long run.
-    ///   - readyPatience: the time limit for checking whether this server is up to date.
+    ///   - readyTimeout: the time limit for checking whether this server is up to date.
     ///   - monitoring: counts requests, and has the other metrics for `/metrics`.
     ///   - review: finds the settings of a vm.cfg that a hypervisor ignores.
     ///   - consoles: opens the consoles of machines; nil if this agent shows none.
@@ -55,7 +55,7 @@ package final class PoolAPI: Sendable {
 
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
-        requestsPerSecond: Int = APILimits.requestsPerSecond, readyPatience: Duration = APILimits.readyPatience,
+        requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
         monitoring: APIMonitoring = .none, review: HypervisorReview = .none,
         consoles: (any ConsoleGateway)? = nil, generation: PoolGeneration = .first, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil
@@ -64,8 +64,8 @@ package final class PoolAPI: Sendable {
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
         self.clock = clock
-        self.readyPatience = readyPatience
-        gates = ClientGates(requestsPerSecond: requestsPerSecond)
+        self.readyTimeout = readyTimeout
+        rateLimiter = ClientRateLimiter(requestsPerSecond: requestsPerSecond)
         self.monitoring = monitoring
         self.review = review
         self.consoles = consoles ?? NoConsoles()
@@ -75,7 +75,7 @@ package final class PoolAPI: Sendable {
         self.signOn = signOn
         self.pages = pages
         metrics = APIMetrics(monitoring.factory)
-        streams = EventStreamSeats(most: APILimits.eventStreams, mostOfPrincipal: APILimits.eventStreamsOfPrincipal)
+        streams = ConcurrencyLimit(most: APILimits.eventStreams, mostOfPrincipal: APILimits.eventStreamsOfPrincipal)
     }
 
     /// Answers a request. An error becomes a problem document.
@@ -103,7 +103,7 @@ package final class PoolAPI: Sendable {
         } catch {
             if let caller { recordRefusal(error, of: caller.principal, routed.request) }
             reply = APIReply(routed.request.commits.corrected(error))
-            if error.problem.answer != nil, routed.request.query["consistency"] == "stale" {
+            if error.problem.meta != nil, routed.request.query["consistency"] == "stale" {
                 reply.headers += Self.headers(ofAge: error.stateAge, .stale)
             }
         }
@@ -185,14 +185,14 @@ package final class PoolAPI: Sendable {
             " If no server works, run `systemctl status ovm-agent` on each one. More than half of the voting servers must be running."
         var refusal = APIRefusal(
             .noMaster, cause: "The request cannot be handled at the moment. \(SentenceText.of(cause))",
-            cure: "Try again later. Another server may be able to take the request now." + (suspectsMajority ? majority : ""))
+            remedy: "Try again later. Another server may be able to take the request now." + (suspectsMajority ? majority : ""))
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }
 
     static func agentStopped() -> APIRefusal {
         var refusal = APIRefusal(
-            .noMaster, cause: "This server cannot handle the request, because its agent has stopped.", cure: "Use another server.")
+            .noMaster, cause: "This server cannot handle the request, because its agent has stopped.", remedy: "Use another server.")
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }

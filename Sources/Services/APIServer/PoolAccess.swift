@@ -21,9 +21,9 @@ struct PoolAccess: Sendable {
     /// A caller, with the objects that it sees.
     struct Reader: Hashable, Sendable {
         let caller: Caller
-        let sight: Sight
+        let visibility: Visibility
         /// The machines that the caller may use.
-        let usable: Sight
+        let usable: Visibility
     }
 
     // MARK: Reads
@@ -45,16 +45,16 @@ struct PoolAccess: Sendable {
         await gateway.read(consistency) { state, context in
             Result { () throws(APIRefusal) in
                 let reader = try Self.reader(showing: credential, at: now, state)
-                return body(PoolView(state, seenBy: reader.sight), reader, context)
+                return body(PoolView(state, seenBy: reader.visibility), reader, context)
             }
         }
     }
 
     /// Reads the state for somebody whose rights are known already.
     func read<Value: Sendable>(
-        _ consistency: ReadConsistency, seenBy sight: Sight, _ body: @escaping @Sendable (PoolView, AnswerContext) -> Value
+        _ consistency: ReadConsistency, seenBy visibility: Visibility, _ body: @escaping @Sendable (PoolView, AnswerContext) -> Value
     ) async -> GatewayRead<Value> {
-        await gateway.read(consistency) { state, context in body(PoolView(state, seenBy: sight), context) }
+        await gateway.read(consistency) { state, context in body(PoolView(state, seenBy: visibility), context) }
     }
 
     /// Returns when the account with this credential expires. Nil if it does not, or if the agent has ended.
@@ -66,7 +66,7 @@ struct PoolAccess: Sendable {
     private static func reader(showing credential: ShownCredential, at now: PoolTime, _ state: PoolState) throws(APIRefusal) -> Reader {
         let caller = try state.caller(showing: credential, at: now)
         let rights = state.rights(of: caller.principal)
-        return Reader(caller: caller, sight: rights.seen, usable: rights.usable)
+        return Reader(caller: caller, visibility: rights.seen, usable: rights.usable)
     }
 
     // MARK: History
@@ -84,11 +84,11 @@ struct PoolAccess: Sendable {
     }
 
     /// Restores former states. The present rights of the reader decide, and the owner and group that each machine had then.
-    func span(from first: LogIndex, through last: LogIndex, seenBy sight: Sight) async throws(ArchiveRefusal) -> Span {
+    func span(from first: LogIndex, through last: LogIndex, seenBy visibility: Visibility) async throws(ArchiveRefusal) -> Span {
         let span = try await archive.span(from: first, through: last)
-        let after = PoolView(span.after, seenBy: sight)
+        let after = PoolView(span.after, seenBy: visibility)
         return Span(
-            before: PoolView(span.before, seenBy: sight), after: after,
+            before: PoolView(span.before, seenBy: visibility), after: after,
             steps: after.isComplete ? span.steps : span.steps.compactMap { $0.seen(by: after) }, firstKept: span.firstKept)
     }
 
@@ -145,7 +145,8 @@ extension PoolEventKind {
     fileprivate var isInVersions: Bool {
         switch self {
         case .tagSet, .tagDeleted, .machineStatus, .machinePlaced, .machineStopping, .machineRebooting, .machineSuspending,
-            .machineMigrating, .machineMigrated, .machineMigrationFailed, .machineImageDiscarded, .machineConsoleOpened, .machineCoreDumped,
+            .machineMigrating, .machineMigrated, .machineMigrationFailed, .machineSavedStateDiscarded, .machineConsoleOpened,
+            .machineCoreDumped,
             .machineCoreDumpFailed, .machineSeenOutside, .machineSeenTwice, .machineGoneOutside, .machineLocked, .machineUnlocked,
             .taskCancelled, .ruleCreated, .volumeReady, .volumeFailed, .repositoryReady, .repositoryFilling, .accountCreated,
             .accountLoggedIn, .accountLoggedOut, .tokenCreated, .tokenRevoked, .serverJoined, .serverFacts, .serverLost, .serverReachable,

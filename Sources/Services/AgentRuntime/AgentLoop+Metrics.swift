@@ -15,7 +15,7 @@ extension AgentLoop: MetricsSource {
             MetricTable(Names.isStopping, core.isStopping ? 1 : 0), MetricTable(Names.term, raft.term.number),
             MetricTable(Names.commitIndex, raft.commitIndex.number), MetricTable(Names.appliedIndex, raft.appliedIndex.number),
             MetricTable(Names.lastIndex, raft.lastIndex.number), MetricTable(Names.durableIndex, raft.durableIndex.number),
-            MetricTable(Names.snapshotIndex, raft.snapshotIndex.number), MetricTable(Names.logBytes, raft.logBytes),
+            MetricTable(Names.stateSnapshotIndex, raft.stateSnapshotIndex.number), MetricTable(Names.logBytes, raft.logBytes),
             MetricTable(Names.electionsBegun, counts.electionsBegun), MetricTable(Names.electionsWon, counts.electionsWon),
             MetricTable(Names.leaderChanges, counts.leaderChanges), MetricTable(Names.proposalsRefused, counts.proposalsRefused),
             MetricTable(Names.compactions, counts.compactions), MetricTable(Names.majorityContact, majorityContactAge),
@@ -49,7 +49,7 @@ private enum Names {
     static let appliedIndex = MetricFamily("ovm_raft_applied_index", .gauge, "The last log entry that this server has applied")
     static let lastIndex = MetricFamily("ovm_raft_last_index", .gauge, "The last log entry that this server has received")
     static let durableIndex = MetricFamily("ovm_raft_durable_index", .gauge, "The last log entry that is on this server's disk")
-    static let snapshotIndex = MetricFamily("ovm_raft_snapshot_index", .gauge, "The last log entry in the newest snapshot")
+    static let stateSnapshotIndex = MetricFamily("ovm_raft_snapshot_index", .gauge, "The last log entry in the newest snapshot")
     static let logBytes = MetricFamily("ovm_raft_log_bytes", .gauge, "Bytes of the log entries after the newest snapshot")
     static let electionsBegun = MetricFamily(
         "ovm_raft_elections_begun_total", .counter, "Elections in which this server was a candidate, without pre-votes")

@@ -3,12 +3,12 @@ package import PoolModel
 
 /// The ports of an agent. Only the executable chooses their adapters.
 package struct AgentPortSet: Sendable {
-    package let storage: any StoragePort
+    package let storage: any LogStore
     package let hypervisor: any HypervisorPort
     package let peers: any PeerPort
     package let transfers: any TransferPort
     package let clock: any ClockPort
-    package let snapshots: any SnapshotEncoding
+    package let stateSnapshots: any StateSnapshotEncoding
     package let authority: any AuthorityPort
     /// Nil if this server does no work on the pool's storage. It then reports no repositories.
     package let volumes: (any VolumePort)?
@@ -16,8 +16,8 @@ package struct AgentPortSet: Sendable {
     package let checks: (any ServerCheckPort)?
 
     package init(
-        storage: any StoragePort, hypervisor: any HypervisorPort, peers: any PeerPort, transfers: any TransferPort, clock: any ClockPort,
-        snapshots: any SnapshotEncoding, authority: any AuthorityPort, volumes: (any VolumePort)? = nil,
+        storage: any LogStore, hypervisor: any HypervisorPort, peers: any PeerPort, transfers: any TransferPort, clock: any ClockPort,
+        stateSnapshots: any StateSnapshotEncoding, authority: any AuthorityPort, volumes: (any VolumePort)? = nil,
         checks: (any ServerCheckPort)? = nil
     ) {
         self.storage = storage
@@ -25,7 +25,7 @@ package struct AgentPortSet: Sendable {
         self.peers = peers
         self.transfers = transfers
         self.clock = clock
-        self.snapshots = snapshots
+        self.stateSnapshots = stateSnapshots
         self.authority = authority
         self.volumes = volumes
         self.checks = checks

@@ -11,8 +11,8 @@ enum OutsideCall: Sendable {
     case move(DomainOperationID, DomainOperation, cancellation: AsyncStream<Never>)
     /// An operation on the pool's storage. The end of the sequence cancels it.
     case store(StorageAttempt, StorageOperation, cancellation: AsyncStream<Never>)
-    case encodeSnapshot(PoolState, index: LogIndex)
-    case decodeSnapshot([UInt8], index: LogIndex, any PoolStateDecoding)
+    case encodeStateSnapshot(PoolState, index: LogIndex)
+    case decodeStateSnapshot([UInt8], index: LogIndex, any PoolStateDecoding)
     case makeAuthority
     case useAuthority(PoolAuthority)
 
@@ -38,10 +38,10 @@ enum OutsideCall: Sendable {
             let result = await worker.perform(
                 operation, as: attempt, progress: { tell(.storageProgressed(attempt, permille: $0)) }, cancellation: cancellation)
             return .storageEnded(attempt, result)
-        case .encodeSnapshot(let state, let index):
-            return .snapshotEncoded(index: index, data: ports.snapshots.encode(state))
-        case .decodeSnapshot(let data, let index, let decoder):
-            return .snapshotDecoded(index: index, Result { () throws(PoolStateDecodingError) in try decoder.decode(data) })
+        case .encodeStateSnapshot(let state, let index):
+            return .stateSnapshotEncoded(index: index, data: ports.stateSnapshots.encode(state))
+        case .decodeStateSnapshot(let data, let index, let decoder):
+            return .stateSnapshotDecoded(index: index, Result { () throws(PoolStateDecodingError) in try decoder.decode(data) })
         case .makeAuthority: return await ports.authority.makeAuthority().map { .authorityMade($0) }
         case .useAuthority(let authority):
             await ports.authority.useAuthority(authority)

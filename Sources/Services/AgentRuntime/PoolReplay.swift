@@ -85,15 +85,17 @@ package actor PoolReplay: PoolArchive {
         if let known { return try await run(Replay(state: known.state, first: first, last: last, firstKept: known.firstKept)) }
         let beginning = try await past.pastBeginning(before: first)
         var state = PoolState()
-        if let snapshot = beginning.snapshot {
+        if let stateSnapshot = beginning.stateSnapshot {
             do throws(PoolStateDecodingError) {
-                state = try decoder.decode(snapshot.data)
+                state = try decoder.decode(stateSnapshot.data)
             } catch {
                 return .failure(
                     .unreadable(message: "The stored history is damaged, or was written by a newer agent."))
             }
         }
-        guard state.appliedIndex == beginning.snapshot?.index ?? .zero, state.appliedIndex <= first else { return .failure(Self.broken) }
+        guard state.appliedIndex == beginning.stateSnapshot?.index ?? .zero, state.appliedIndex <= first else {
+            return .failure(Self.broken)
+        }
         return try await run(Replay(state: state, first: first, last: last, firstKept: beginning.first))
     }
 

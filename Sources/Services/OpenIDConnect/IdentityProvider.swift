@@ -111,8 +111,8 @@ package actor IdentityProvider: SignOnPort {
     /// A wrong token is no mistake of the person, so an administrator should know about it.
     private func refusal(_ error: TokenRefusal) -> SignOnFailure {
         log.warning("A single sign-on login was refused. \(error.cause)")
-        guard let cure = error.cure else { return .refused(cause: error.cause) }
-        return .mismatched(cause: error.cause, cure: cure)
+        guard let remedy = error.remedy else { return .refused(cause: error.cause) }
+        return .mismatched(cause: error.cause, remedy: remedy)
     }
 
     /// Reads an error of the provider (RFC 6749 §5.2, RFC 8628 §3.5). Its own description is left out, because it can be anything.

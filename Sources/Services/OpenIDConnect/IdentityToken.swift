@@ -110,7 +110,7 @@ enum TokenRefusal: Error, Hashable, Sendable, CaseIterable {
     }
 
     /// The advice if another login would fail too. Nil if it may succeed.
-    var cure: String? {
+    var remedy: String? {
         switch self {
         case .algorithmRefused: "Ask an administrator to choose one of these algorithms at the identity provider."
         case .otherIssuer, .otherAudience: "Ask an administrator to compare sso.json with the identity provider's settings."

@@ -39,8 +39,8 @@ extension PeerNetwork: ConsoleGateway {
                         }
                     }
                 }
-            let patience = TimeAmount.nanoseconds(ConsoleLimits.opening.wholeNanoseconds)
-            let timer = loop.scheduleTask(in: patience) { channel.close(promise: nil) }
+            let timeout = TimeAmount.nanoseconds(ConsoleLimits.opening.wholeNanoseconds)
+            let timer = loop.scheduleTask(in: timeout) { channel.close(promise: nil) }
             defer { timer.cancel() }
             try await withTaskCancellationHandler {
                 try await opened.futureResult.get()

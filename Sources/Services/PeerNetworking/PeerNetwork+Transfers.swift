@@ -87,8 +87,8 @@ extension PeerNetwork: TransferPort {
     ) async throws(TransferFailure) {
         let limits = configuration.limits
         // The other end has a shorter time limit and reports the reason.
-        let patience = TimeAmount.nanoseconds((limits.transferMeeting + limits.introduction).wholeNanoseconds)
-        let timer = channel.eventLoop.scheduleTask(in: patience) {
+        let timeout = TimeAmount.nanoseconds((limits.transferMeeting + limits.introduction).wholeNanoseconds)
+        let timer = channel.eventLoop.scheduleTask(in: timeout) {
             stream.close(TransferFailure("Target server \(peer.name) did not answer in time. Check its agent and the network."))
         }
         defer { timer.cancel() }
@@ -137,10 +137,10 @@ extension PeerNetwork: TransferPort {
         if let stream = takeCall(for: attempt, from: transfer.peer) { return stream }
         let met = eventLoop.makePromise(of: PeerTransferStream.self)
         board.awaited[attempt] = TransferBoard.Awaited(peer: transfer.peer, met: met)
-        let patience = configuration.limits.transferMeeting
-        let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
+        let timeout = configuration.limits.transferMeeting
+        let timer = eventLoop.scheduleTask(in: .nanoseconds(timeout.wholeNanoseconds)) {
             met.fail(
-                TransferFailure("\(name) did not start sending the virtual machine within \(patience.components.seconds) s."))
+                TransferFailure("\(name) did not start sending the virtual machine within \(timeout.components.seconds) s."))
         }
         defer {
             timer.cancel()
@@ -212,14 +212,14 @@ extension PeerNetwork: TransferPort {
             awaited.met.succeed(stream)
             return stream.accept()
         }
-        let patience = configuration.limits.transferMeeting
-        let timer = eventLoop.scheduleTask(in: .nanoseconds(patience.wholeNanoseconds)) {
+        let timeout = configuration.limits.transferMeeting
+        let timer = eventLoop.scheduleTask(in: .nanoseconds(timeout.wholeNanoseconds)) {
             self.assumeIsolated { network in
                 guard network.takeCall(id) != nil else { return }
                 network.refuse(
                     id, stream,
                     """
-                    The preparations to receive the virtual machine took longer than \(patience.components.seconds) s.
+                    The preparations to receive the virtual machine took longer than \(timeout.components.seconds) s.
                     """)
             }
         }

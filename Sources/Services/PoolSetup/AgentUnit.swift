@@ -42,6 +42,6 @@ package struct AgentUnit: Sendable {
             }
         return .invalid(
             cause: "This server is now a member of the pool, but its agent was not started, because \(reason).",
-            cure: "\(firstStep), then run `systemctl enable --now \(name)`.")
+            remedy: "\(firstStep), then run `systemctl enable --now \(name)`.")
     }
 }

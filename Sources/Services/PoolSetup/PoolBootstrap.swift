@@ -20,7 +20,7 @@ package struct PoolBootstrap: Sendable {
         guard NameRule.accepts(poolName, longest: 63) else {
             throw .invalid(
                 cause: "A pool cannot be named \"\(poolName.prefix(80))\".",
-                cure: "Choose a --name of 1 to 63 letters, digits, dots, dashes and underscores.")
+                remedy: "Choose a --name of 1 to 63 letters, digits, dots, dashes and underscores.")
         }
         self.setup = setup
         self.poolName = poolName
@@ -85,7 +85,7 @@ package struct PoolBootstrap: Sendable {
     ) throws(CertificateError) {
         let directory = setup.directory
         let certificate = try authority.issueServerCertificate(
-            id: 1, for: SigningRequest(key: key), names: [setup.queryAddress.host, "localhost"])
+            id: 1, for: SigningRequest(key: key), names: [setup.apiAddress.host, "localhost"])
         try directory.authorityFiles.write(authority)
         try certificate.write(to: directory.serverCertificate)
         try key.write(to: directory.serverKey)
@@ -101,7 +101,7 @@ package struct PoolBootstrap: Sendable {
         PoolFoundation(
             pool: pool, name: poolName, authority: authority.certificate.publicKeyFingerprint,
             founder: NewServer(
-                name: setup.name, peerAddress: setup.peerAddress.description, queryAddress: setup.queryAddress.description,
+                name: setup.name, peerAddress: setup.peerAddress.description, apiAddress: setup.apiAddress.description,
                 roles: setup.roles, key: key.publicKeyFingerprint, storage: storageID,
                 hardware: setup.hardware),
             account: account)
@@ -114,7 +114,7 @@ package struct PoolBootstrap: Sendable {
         let entry = PoolEntry(command: .createPool(founding), principal: .master(founder), proposedAt: now, reason: "bootstrap")
         let term = Term(1)
         return RaftStoredState(
-            hardState: RaftHardState(term: term, votedFor: founder), snapshot: nil,
+            hardState: RaftHardState(term: term, votedFor: founder), stateSnapshot: nil,
             entries: [
                 RaftEntry(index: LogIndex(1), term: term, content: .configuration(RaftConfiguration(voters: [founder])), size: 64),
                 RaftEntry(index: LogIndex(2), term: term, content: .command(entry), size: 2_048),
@@ -126,7 +126,7 @@ package struct PoolBootstrap: Sendable {
             pool: pool.description, token: token.text,
             servers: [
                 PoolFile.Server(
-                    name: setup.name.text, query: setup.queryAddress.description, key: key.publicKeyFingerprint.hexadecimal)
+                    name: setup.name.text, query: setup.apiAddress.description, key: key.publicKeyFingerprint.hexadecimal)
             ])
         try setup.write(file)
     }

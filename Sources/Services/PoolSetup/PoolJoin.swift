@@ -49,7 +49,7 @@ package struct PoolJoin: Sendable {
         guard self.token.expiresAt.milliseconds + grace > Self.now.milliseconds else {
             throw .invalid(
                 cause: "The join token expired at \(self.token.expiresAt).",
-                cure: "Create a new token on a server of the pool: `ovm pool token create`.")
+                remedy: "Create a new token on a server of the pool: `ovm pool token create`.")
         }
     }
 
@@ -120,7 +120,7 @@ package struct PoolJoin: Sendable {
         do { signing = try SigningRequest(key: key) } catch { throw .certificate(error) }
         let document = JoinRequestDocument(
             pool: token.poolText, tokenID: token.tokenID, secret: token.secretText, name: setup.name.text,
-            peerAddress: setup.peerAddress.description, queryAddress: setup.queryAddress.description, storage: storage.description,
+            peerAddress: setup.peerAddress.description, apiAddress: setup.apiAddress.description, storage: storage.description,
             signingRequest: String(decoding: signing.pem, as: UTF8.self),
             signingRequestCode: Base64URL.encode(
                 Cryptography.authenticationCode(for: signing.der, key: token.secret)),
@@ -129,7 +129,7 @@ package struct PoolJoin: Sendable {
         do {
             return try APIJSON.encode(document)
         } catch {
-            throw .invalid(cause: "The request cannot be encoded.", cure: "Report this as a bug in ovm.")
+            throw .invalid(cause: "The request cannot be encoded.", remedy: "Report this as a bug in ovm.")
         }
     }
 
@@ -139,7 +139,7 @@ package struct PoolJoin: Sendable {
         } catch {
             throw .invalid(
                 cause: "The pool's answer cannot be read.",
-                cure: "Check that this computer has the same version of ovm as the pool's servers.")
+                remedy: "Check that this computer has the same version of ovm as the pool's servers.")
         }
     }
 
@@ -154,7 +154,7 @@ package struct PoolJoin: Sendable {
             else {
                 throw SetupError.invalid(
                     cause: "The reply to the join request could not be verified with the join token.",
-                    cure: "The reply may come from an impostor. Create a new token on a server that you trust, then join again."
+                    remedy: "The reply may come from an impostor. Create a new token on a server that you trust, then join again."
                 )
             }
             try directory.authorityFiles.write(CertificateAuthority(pool: token.poolText, certificate: authority, key: authorityKey))
@@ -177,12 +177,12 @@ package struct PoolJoin: Sendable {
             throw error
         } catch let error as CertificateError {
             throw .certificate(error)
-        } catch let error as StorageError {
+        } catch let error as LogStoreError {
             throw .storage(error)
         } catch let error as EnvironmentError {
             throw .environment(error)
         } catch {
-            throw .invalid(cause: "The join failed with an unexpected error (\(error)).", cure: "Report this as a bug in ovm.")
+            throw .invalid(cause: "The join failed with an unexpected error (\(error)).", remedy: "Report this as a bug in ovm.")
         }
     }
 
@@ -194,7 +194,7 @@ package struct PoolJoin: Sendable {
         return PoolFile(
             pool: answer.pool,
             certificate: PoolFile.CertificateFiles(certificate: setup.directory.serverCertificate, key: setup.directory.serverKey),
-            servers: (own + others).map { PoolFile.Server(name: $0.name, query: $0.queryAddress, key: $0.key) })
+            servers: (own + others).map { PoolFile.Server(name: $0.name, query: $0.apiAddress, key: $0.key) })
     }
 
     private static var now: APITime { APITime(milliseconds: Int64(Date.now.timeIntervalSince1970 * 1_000)) }
@@ -227,7 +227,7 @@ struct JoinAttempt {
         } catch let error as CertificateError {
             throw .certificate(error)
         } catch {
-            throw .invalid(cause: "The join failed with an unexpected error (\(error)).", cure: "Report this as a bug in ovm.")
+            throw .invalid(cause: "The join failed with an unexpected error (\(error)).", remedy: "Report this as a bug in ovm.")
         }
     }
 

@@ -20,18 +20,18 @@ package struct PoolRecover: Sendable {
     private let recovery: PoolRecovery
     private let directory: DataDirectory
     private let configuration: AgentConfiguration
-    private let storage: any StoragePort
+    private let storage: any LogStore
     private let lock: DirectoryLock
 
     /// The time limit for a connection to a lost server.
-    private static let patience = TimeAmount.seconds(2)
+    private static let timeout = TimeAmount.seconds(2)
 
     /// Reads what is on this server's disk, and changes nothing.
     ///
     /// - Parameter open: opens the database with this path.
     /// - Throws: also if an agent runs on the data directory.
     package init(
-        directory: DataDirectory, decoder: any PoolStateDecoding, open: (String) throws(StorageError) -> any StoragePort
+        directory: DataDirectory, decoder: any PoolStateDecoding, open: (String) throws(LogStoreError) -> any LogStore
     ) throws(SetupError) {
         let configuration: AgentConfiguration
         let lock: DirectoryLock
@@ -42,9 +42,9 @@ package struct PoolRecover: Sendable {
         } catch {
             throw .environment(error)
         }
-        let storage: any StoragePort
+        let storage: any LogStore
         let stored: RaftStoredState
-        do throws(StorageError) {
+        do throws(LogStoreError) {
             storage = try open(directory.databaseFile)
             stored = try storage.load()
         } catch {
@@ -72,7 +72,7 @@ package struct PoolRecover: Sendable {
             guard let address = answering else { continue }
             throw .invalid(
                 cause: "Server \(server.name) still answers at \(address). A recovery now could run its virtual machines twice.",
-                cure: """
+                remedy: """
                     If the pool still accepts changes, you do not need a recovery. If the pool refuses all changes, stop the agent on \
                     \(server.name) (`systemctl disable --now ovm-agent`), then repeat this command.
                     """)
@@ -81,7 +81,7 @@ package struct PoolRecover: Sendable {
 
     private static func answers(_ address: NetworkAddress, _ group: any EventLoopGroup) async -> Bool {
         do {
-            let channel = try await ClientBootstrap(group: group).connectTimeout(patience)
+            let channel = try await ClientBootstrap(group: group).connectTimeout(timeout)
                 .connect(host: address.host, port: address.port).get()
             channel.close(promise: nil)
             return true
@@ -106,7 +106,7 @@ package struct PoolRecover: Sendable {
         }
         let now = PoolTime(milliseconds: Int64(Date.now.timeIntervalSince1970 * 1_000))
         let write = recovery.write(at: now, reason: reason)
-        let failure = await withCheckedContinuation { (continuation: CheckedContinuation<StorageError?, Never>) in
+        let failure = await withCheckedContinuation { (continuation: CheckedContinuation<LogStoreError?, Never>) in
             storage.write(write) { continuation.resume(returning: $0) }
         }
         if let failure { throw .storage(failure) }

@@ -10,10 +10,10 @@ package struct ServerSetup: Sendable {
     package let directory: DataDirectory
     package let name: ServerName
     package let peerAddress: NetworkAddress
-    package let queryAddress: NetworkAddress
+    package let apiAddress: NetworkAddress
     package let roles: ServerRoles
     package let hypervisor: HypervisorKind
-    /// The folders with images of virtual machines; nil for the standard folders.
+    /// The folders with disk images of virtual machines; nil for the standard folders.
     package let storageRoots: [String]?
     /// The SMBIOS UUID of this server. If it is nil, the agent reports it in its first HELLO.
     package let hardware: UniqueIdentifier?
@@ -22,28 +22,28 @@ package struct ServerSetup: Sendable {
     package var timing: AgentConfiguration.Timing?
 
     package static let standardPeerPort = 8899
-    package static let standardQueryPort = NetworkAddress.standardQueryPort
+    package static let standardAPIPort = NetworkAddress.standardAPIPort
 
     /// - Throws: `.invalid` for a wrong name or address.
     package init(
-        directory: DataDirectory, name: String, peerAddress: String, queryAddress: String, roles: ServerRoles = .all,
+        directory: DataDirectory, name: String, peerAddress: String, apiAddress: String, roles: ServerRoles = .all,
         hypervisor: HypervisorKind, storageRoots: [String]? = nil, hardware: UniqueIdentifier? = nil, processor: ProcessorFacts? = nil
     ) throws(SetupError) {
         guard let serverName = ServerName(name) else {
             throw .invalid(
                 cause: "A server cannot be named \"\(name.prefix(80))\".",
-                cure: "Choose a --server-name of 1 to 63 letters, digits, dots, dashes and underscores.")
+                remedy: "Choose a --server-name of 1 to 63 letters, digits, dots, dashes and underscores.")
         }
         self.directory = directory
         self.name = serverName
         self.peerAddress = try Self.address(peerAddress, option: "--address")
-        self.queryAddress = try Self.address(queryAddress, option: "--query")
+        self.apiAddress = try Self.address(apiAddress, option: "--query")
         self.roles = roles
         self.hypervisor = hypervisor
         for path in storageRoots ?? [] where !AgentConfiguration.isStorageRoot(path) {
             throw .invalid(
                 cause: "\(path.prefix(80)) cannot be a storage root.",
-                cure:
+                remedy:
                     """
                     Set --storage-root to a path that begins with a slash. The path must not end with a slash, or contain // or a folder \
                     named `.` or `..`.
@@ -59,21 +59,21 @@ package struct ServerSetup: Sendable {
         guard let address = NetworkAddress(text) else {
             throw .invalid(
                 cause: "The address \"\(text.prefix(80))\" is not valid.",
-                cure: "Set \(option) to a HOST:PORT that other servers can reach. The port must be from 1 to 65535.")
+                remedy: "Set \(option) to a HOST:PORT that other servers can reach. The port must be from 1 to 65535.")
         }
         return address
     }
 
     /// Checks that the directory is not in use and that the ports are free, before anything is written.
     func check() throws(SetupError) {
-        guard peerAddress != queryAddress else {
+        guard peerAddress != apiAddress else {
             throw .invalid(
-                cause: "--address and --query cannot both be \(peerAddress).", cure: "Choose two different ports.")
+                cause: "--address and --query cannot both be \(peerAddress).", remedy: "Choose two different ports.")
         }
         guard !directory.isFounded else { throw .environment(.alreadyFounded(path: directory.path)) }
-        for address in [peerAddress, queryAddress] {
-            if let obstacle = FreePorts.obstacle(host: address.host, port: address.port) {
-                throw .cannotListen(address: address.description, obstacle)
+        for address in [peerAddress, apiAddress] {
+            if let blockedReason = FreePorts.blockedReason(host: address.host, port: address.port) {
+                throw .cannotListen(address: address.description, blockedReason)
             }
         }
     }
@@ -105,7 +105,8 @@ package struct ServerSetup: Sendable {
             bytes = try APIJSON.encode(file)
         } catch {
             throw .invalid(
-                cause: "An internal error (\(error)) occurred while preparing \(directory.poolFile).", cure: "Report this as a bug in ovm.")
+                cause: "An internal error (\(error)) occurred while preparing \(directory.poolFile).",
+                remedy: "Report this as a bug in ovm.")
         }
         do { try directory.write(Array(bytes), to: directory.poolFile) } catch { throw .environment(error) }
     }
@@ -115,7 +116,7 @@ package struct ServerSetup: Sendable {
     {
         AgentConfiguration(
             pool: pool, poolName: poolName, server: server, name: name.text, peerAddress: peerAddress.description,
-            queryAddress: queryAddress.description, roles: roles.words, hypervisor: hypervisor, storage: storage.description,
+            apiAddress: apiAddress.description, roles: roles.words, hypervisor: hypervisor, storage: storage.description,
             initialPeers: peers, timing: timing, storageRoots: storageRoots)
     }
 }

@@ -7,11 +7,11 @@ package import ServerEnvironment
 /// An error of a bootstrap or a join. Nothing was changed, unless the pool's answer was lost.
 package enum SetupError: Error, Hashable, Sendable {
     case environment(EnvironmentError)
-    case storage(StorageError)
+    case storage(LogStoreError)
     case certificate(CertificateError)
-    case invalid(cause: String, cure: String)
+    case invalid(cause: String, remedy: String)
     /// This server cannot listen on `address`, which is one of its settings.
-    case cannotListen(address: String, ListeningObstacle)
+    case cannotListen(address: String, ListeningBlockedReason)
     /// Refused, with a complete message from another module.
     case refused(String)
     /// The pool refused the join, or the outcome is unknown.
@@ -23,9 +23,9 @@ package enum SetupError: Error, Hashable, Sendable {
         case .environment(let error): error.message
         case .storage(let error): error.message
         case .certificate(let error): error.message
-        case .invalid(let cause, let cure): "\(cause) \(cure)"
-        case .cannotListen(let address, let obstacle):
-            "This server cannot listen on \(address), because \(obstacle.cause). \(obstacle.cure), or choose another address."
+        case .invalid(let cause, let remedy): "\(cause) \(remedy)"
+        case .cannotListen(let address, let blockedReason):
+            "This server cannot listen on \(address), because \(blockedReason.cause). \(blockedReason.remedy), or choose another address."
         case .refused(let words): words
         case .pool(let error): error.lines.joined(separator: "\n")
         }

@@ -20,7 +20,7 @@ package struct XendomainsSwitch: Sendable {
         if let reason = systemctl.run(XendomainsService.switchOffArguments) {
             throw .invalid(
                 cause: "This server is now a member of the pool, but the xendomains service could not be disabled, because \(reason).",
-                cure: "Run `\(XendomainsService.switchOffCommand)`, then `systemctl enable --now \(AgentUnit.name)`.")
+                remedy: "Run `\(XendomainsService.switchOffCommand)`, then `systemctl enable --now \(AgentUnit.name)`.")
         }
         return """
             The service xendomains was switched off (\(XendomainsService.switchOffCommand)), \

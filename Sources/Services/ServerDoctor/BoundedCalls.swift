@@ -20,7 +20,7 @@ final class BoundedCalls: Sendable {
             threads[subject] = thread
             return thread
         }
-        do { return try await thread.run(patience: limit, slowness: limit, onSlow: { _ in }, work) } catch { return nil }
+        do { return try await thread.run(timeout: limit, slowness: limit, onSlow: { _ in }, work) } catch { return nil }
     }
 
     /// The result of a program.

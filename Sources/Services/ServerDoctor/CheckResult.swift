@@ -33,7 +33,7 @@ package struct CheckResult: Encodable, Hashable, Sendable {
     ///   - detail: replaces the general cause of the fault.
     ///   - fix: replaces the general fix.
     static func failed(_ fault: ServerFault, _ detail: String? = nil, fix: String? = nil) -> CheckResult {
-        CheckResult(check: fault.check, status: .failed, detail: detail ?? fault.cause, code: fault.rawValue, fix: fix ?? fault.cure)
+        CheckResult(check: fault.check, status: .failed, detail: detail ?? fault.cause, code: fault.rawValue, fix: fix ?? fault.remedy)
     }
 
     /// The finding and its fix, for a warning.

@@ -16,7 +16,7 @@ package struct Examination: Sendable {
     /// The time limits for questions to agents. The command must end soon if they are down.
     private static var limits: ClientLimits {
         var limits = ClientLimits()
-        (limits.connect, limits.attempt, limits.patience) = (.seconds(5), .seconds(10), .zero)
+        (limits.connect, limits.attempt, limits.timeout) = (.seconds(5), .seconds(10), .zero)
         return limits
     }
 
@@ -74,12 +74,12 @@ package struct Examination: Sendable {
     // MARK: Ports
 
     private static func freePort(_ address: NetworkAddress) -> CheckResult {
-        guard let obstacle = FreePorts.obstacle(host: address.host, port: address.port) else {
+        guard let blockedReason = FreePorts.blockedReason(host: address.host, port: address.port) else {
             return .passed(.ports, "An agent can listen on \(address).")
         }
         return .failed(
-            .portUnavailable, "An agent cannot listen on \(address), because \(obstacle.cause).",
-            fix: "\(obstacle.cure), or give bootstrap or join other addresses with --address and --query.")
+            .portUnavailable, "An agent cannot listen on \(address), because \(blockedReason.cause).",
+            fix: "\(blockedReason.remedy), or give bootstrap or join other addresses with --address and --query.")
     }
 
     private static func peerPort(_ configuration: AgentConfiguration) async -> CheckResult {
@@ -97,10 +97,10 @@ package struct Examination: Sendable {
     private static func queryPort(_ configuration: AgentConfiguration, _ file: PoolFile) async -> CheckResult {
         var own = file
         own.servers = file.servers.filter { $0.name == configuration.name }
-        for position in own.servers.indices { own.servers[position].query = configuration.queryAddress }
+        for position in own.servers.indices { own.servers[position].query = configuration.apiAddress }
         let answer = await using(own) { try await $0.query.send(ClientRequest(.GET, "/healthz")) }
-        guard answer != nil else { return .failed(.agentSilent, "The agent does not answer clients on \(configuration.queryAddress).") }
-        return .passed(.ports, "The agent answers clients on \(configuration.queryAddress).")
+        guard answer != nil else { return .failed(.agentSilent, "The agent does not answer clients on \(configuration.apiAddress).") }
+        return .passed(.ports, "The agent answers clients on \(configuration.apiAddress).")
     }
 
     // MARK: The pool

@@ -15,7 +15,7 @@ extension PoolChecks {
     }
 
     /// Forgets a machine if a later entry of the log may have changed what its users want.
-    mutating func noteWish(in command: PoolCommand) {
+    mutating func noteRequest(in command: PoolCommand) {
         switch command {
         case .machine(_, .putTag), .machine(_, .deleteTag), .machine(_, .openConsole), .observed(_, _, _, _, .running): break
         case .machine(.numbered(let machine), _), .observed(let machine, _, _, _, _): interrupted.remove(machine)
@@ -27,7 +27,7 @@ extension PoolChecks {
     var unstarted: String? {
         for machine in reference.machinesInOrder where machine.waitsForStart {
             guard reference.outlook(ofStarting: machine) != .impossible else { continue }
-            return "Virtual machine \(machine.name) should run again, but is off: \(reference.obstacle(toStarting: machine) ?? "")"
+            return "Virtual machine \(machine.name) should run again, but is off: \(reference.blockedReason(toStarting: machine) ?? "")"
         }
         for id in interrupted.sorted() {
             guard let machine = reference.machines[id], machine.placement == nil, machine.awaitedStart == nil else { continue }

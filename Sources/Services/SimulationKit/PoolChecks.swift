@@ -35,8 +35,8 @@ struct PoolChecks {
     private var givenAway: [VirtualMachineID: [RunningDomain]] = [:]
     /// The machines that ran when their server lost its power, and that must run again.
     var interrupted: Set<VirtualMachineID> = []
-    /// The images from which guests resumed.
-    private var consumedImages: Set<String> = []
+    /// The saved states from which guests resumed.
+    private var consumedSavedStates: Set<String> = []
     /// The disks that clients wrote into the vm.cfg, by the machine's UUID.
     var disks: [UniqueIdentifier: [MachineDisk]] = [:]
     /// The server on which each machine with a local disk ran first.
@@ -120,7 +120,7 @@ struct PoolChecks {
             return nil
         }
         let outcome = reference.apply(command, at: entry.index).outcome
-        if case .done = outcome { noteWish(in: command.command) }
+        if case .done = outcome { noteRequest(in: command.command) }
         outcomes.append(outcome)
         noteDigest()
         // Each tag write of a client has a unique value, so a repeated value means a repeated write.
@@ -212,15 +212,15 @@ struct PoolChecks {
         return nil
     }
 
-    /// Checks that only the placement that took an image resumes a guest from it, and only once.
+    /// Checks that only the placement that took a saved state resumes a guest from it, and only once.
     mutating func consumed(_ path: String, by ownership: DomainOwnership, _ server: ServerID) -> String? {
         let machine = ownership.machine
-        guard consumedImages.insert(path).inserted else {
-            return "Virtual machine \(machine) resumed twice from the image \(path), the second time on server \(server)."
+        guard consumedSavedStates.insert(path).inserted else {
+            return "Virtual machine \(machine) resumed twice from the saved state \(path), the second time on server \(server)."
         }
         let placement = reference.machines[machine]?.placement
-        guard placement?.epoch == ownership.epoch, placement?.image != nil || placement?.isStarted == true else {
-            return "Virtual machine \(machine) resumed from the image \(path) on server \(server) without a placement that took it."
+        guard placement?.epoch == ownership.epoch, placement?.savedState != nil || placement?.isStarted == true else {
+            return "Virtual machine \(machine) resumed from the saved state \(path) on server \(server) without a placement that took it."
         }
         return nil
     }

@@ -37,7 +37,7 @@ extension PoolSimulation {
     private func mayElect(_ core: Agent) -> Bool {
         guard !core.raft.configuration.voters.isEmpty else { return false }
         let (index, term) = checks.configurationEntry
-        return core.raft.snapshotIndex >= index || core.raft.term(at: index) == term
+        return core.raft.stateSnapshotIndex >= index || core.raft.term(at: index) == term
     }
 }
 

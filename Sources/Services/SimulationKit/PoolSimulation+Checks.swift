@@ -49,7 +49,7 @@ extension PoolSimulation {
     }
 
     private func checkCompleteness(_ server: SimulatedServer, _ core: Agent) {
-        guard let needed = checks.lastEntry(committedBefore: core.raft.term), needed.index > core.raft.snapshotIndex else { return }
+        guard let needed = checks.lastEntry(committedBefore: core.raft.term), needed.index > core.raft.stateSnapshotIndex else { return }
         guard core.raft.term(at: needed.index) == needed.term || needed.index < core.raft.firstIndex else {
             return violated("Server \(server.id) leads in term \(core.raft.term) without the committed entry \(needed.index).")
         }
@@ -96,7 +96,7 @@ extension PoolSimulation {
         if applied < server.lastApplied {
             violated("Server \(server.id) went back from applied index \(server.lastApplied) to \(applied).")
         }
-        if core.raft.snapshotIndex > server.lastApplied { report.counts.restores += 1 }
+        if core.raft.stateSnapshotIndex > server.lastApplied { report.counts.restores += 1 }
         server.lastApplied = applied
         if applied.number % PoolChecks.digestInterval == 0 { checkDigest(server, core) }
     }

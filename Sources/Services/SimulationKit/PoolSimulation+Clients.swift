@@ -136,13 +136,13 @@ extension PoolSimulation {
         switch random.below(11) {
         case 9, 10:
             let target = random.happens(400_000) ? random.choice(serversInOrder)?.id : nil
-            return .migrateMachine(self.machine(in: .running) ?? machine, MigrationWish(target: target))
+            return .migrateMachine(self.machine(in: .running) ?? machine, MigrationRequest(target: target))
         case 6: return .suspendMachine(self.machine(in: .running) ?? machine)
         case 7, 8: return .resumeMachine(self.machine(in: .suspended) ?? machine)
-        case 0: return .rebootMachine(machine, force: random.happens(300_000), patience: random.happens(500_000) ? .seconds(2) : nil)
+        case 0: return .rebootMachine(machine, force: random.happens(300_000), timeout: random.happens(500_000) ? .seconds(2) : nil)
         case 1: return .pauseMachine(machine)
         case 2, 3: return .unpauseMachine(machine)
-        case 4: return .stopMachine(machine, force: false, patience: .seconds(1 + random.below(3)))
+        case 4: return .stopMachine(machine, force: false, timeout: .seconds(1 + random.below(3)))
         default:
             let name = VirtualMachineName("vm\(random.below(settings.workload.machines))")
             return .changeMachine(

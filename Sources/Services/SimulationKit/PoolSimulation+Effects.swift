@@ -15,10 +15,10 @@ extension PoolSimulation {
                 report.counts.diskReads += 1
                 queue.add(.diskRead(server.id, run: server.run, from: first, through: last), at: now + 300_000)
             case .send(let message, let peer): send(message, from: server, to: peer)
-            case .encodeSnapshot(let state, let index): encode(state, index: index, on: server)
-            case .decodeSnapshot(let data, let index):
+            case .encodeStateSnapshot(let state, let index): encode(state, index: index, on: server)
+            case .decodeStateSnapshot(let data, let index):
                 let result = Result { () throws(PoolStateDecodingError) in try coding.decode(data) }
-                queueInput(.snapshotDecoded(index: index, result), for: server, after: random.nanoseconds(100_000...20_000_000))
+                queueInput(.stateSnapshotDecoded(index: index, result), for: server, after: random.nanoseconds(100_000...20_000_000))
             case .answerWrite(let client, let answer): writeAnswered(client, answer)
             case .answerRead(let client, let answer): readAnswered(client, answer, by: server)
             case .listDomains(let number): list(number, on: server)
@@ -77,9 +77,9 @@ extension PoolSimulation {
     }
 
     private func encode(_ state: PoolState, index: LogIndex, on server: SimulatedServer) {
-        report.counts.snapshots += 1
-        let data = coding.encode(plantedBug == .dropsTagInSnapshot ? Self.withoutOneTag(state) : state)
-        queueInput(.snapshotEncoded(index: index, data: data), for: server, after: random.nanoseconds(100_000...20_000_000))
+        report.counts.stateSnapshots += 1
+        let data = coding.encode(plantedBug == .dropsTagInStateSnapshot ? Self.withoutOneTag(state) : state)
+        queueInput(.stateSnapshotEncoded(index: index, data: data), for: server, after: random.nanoseconds(100_000...20_000_000))
     }
 
     private static func withoutOneTag(_ state: PoolState) -> PoolState {

@@ -9,7 +9,8 @@ extension PoolSimulation {
     func prepareFaults(for operation: DomainOperation, on server: SimulatedServer) {
         switch operation {
         case .shutdown(let domain), .reboot(let domain): prepareGuest(domain, on: server)
-        case .createPaused, .unpause, .pause, .resize, .changeDevice, .destroy, .dumpCore, .suspend, .unsuspend, .removeImage, .sendDomain,
+        case .createPaused, .unpause, .pause, .resize, .changeDevice, .destroy, .dumpCore, .suspend, .unsuspend, .removeSavedState,
+            .sendDomain,
             .receiveDomain:
             break
         }
@@ -76,19 +77,19 @@ extension PoolSimulation {
 
     // MARK: Planted bugs
 
-    /// Gives a cold start the image of the machine's last resume.
-    func withFormerImage(_ operation: DomainOperation, on server: SimulatedServer) -> DomainOperation {
-        guard plantedBug == .reusesImages, case .createPaused(let specification) = operation else { return operation }
-        if let image = specification.image {
-            formerImages[specification.ownership.machine] = image
+    /// Gives a cold start the saved state of the machine's last resume.
+    func withFormerSavedState(_ operation: DomainOperation, on server: SimulatedServer) -> DomainOperation {
+        guard plantedBug == .reusesSavedStates, case .createPaused(let specification) = operation else { return operation }
+        if let savedState = specification.savedState {
+            formerSavedStates[specification.ownership.machine] = savedState
             return operation
         }
-        guard let image = formerImages[specification.ownership.machine] else { return operation }
-        server.host.setImage(image.path(own: server.host.imageFolder), isThere: true)
+        guard let savedState = formerSavedStates[specification.ownership.machine] else { return operation }
+        server.host.setSavedState(savedState.path(own: server.host.savedStateFolder), isThere: true)
         return .createPaused(
             DomainSpecification(
                 ownership: specification.ownership, name: specification.name, uuid: specification.uuid,
-                configuration: specification.configuration, requirements: specification.requirements, image: image))
+                configuration: specification.configuration, requirements: specification.requirements, savedState: savedState))
     }
 
     /// Keeps a domain running that should be destroyed, and hides it from the list of domains.

@@ -14,7 +14,7 @@ extension PoolSimulation {
         durations.suspend = SimulatedSpan(.milliseconds(5), .seconds(1))
         var host = SimulatedHostModel(
             capacity: capacity, durations: durations, boot: random.identifier(), seed: random.next(), now: instant)
-        for path in sharedImages.sorted() { host.setImage(path, isThere: true) }
+        for path in sharedSavedStates.sorted() { host.setSavedState(path, isThere: true) }
         return host
     }
 
@@ -55,7 +55,7 @@ extension PoolSimulation {
             server.requests.startsToReplay.append(specification)
         }
         prepareFaults(for: what, on: server)
-        begin(withFormerImage(what, on: server), on: server, for: HostRequests.Waiter(run: run, operation: operation))
+        begin(withFormerSavedState(what, on: server), on: server, for: HostRequests.Waiter(run: run, operation: operation))
     }
 
     /// Starts an operation on the host, for a run of the agent or without a request.
@@ -113,11 +113,11 @@ extension PoolSimulation {
         share(event, of: server)
         guard let domain = event.domain, let ownership = domain.ownership else { return }
         switch event.kind {
-        case .booted, .imageWritten, .imageRemoved, .sent: break
+        case .booted, .savedStateWritten, .savedStateRemoved, .sent: break
         case .received:
             report.counts.receptions += 1
             if plantedBug == .runsReceived { begin(.unpause(domain: domain.number), on: server, for: nil) }
-        case .imageConsumed(let path):
+        case .savedStateConsumed(let path):
             report.counts.resumes += 1
             if let sentence = checks.consumed(path, by: ownership, server.id) { violated(sentence) }
         case .created:
@@ -138,13 +138,13 @@ extension PoolSimulation {
     private func share(_ event: SimulatedHostEvent, of server: SimulatedServer) {
         let (path, isThere): (String, Bool)
         switch event.kind {
-        case .imageWritten(let written): (path, isThere) = (written, true)
-        case .imageConsumed(let gone), .imageRemoved(let gone): (path, isThere) = (gone, false)
+        case .savedStateWritten(let written): (path, isThere) = (written, true)
+        case .savedStateConsumed(let gone), .savedStateRemoved(let gone): (path, isThere) = (gone, false)
         default: return
         }
-        guard !path.hasPrefix(server.host.imageFolder + "/") else { return }
-        if isThere { sharedImages.insert(path) } else { sharedImages.remove(path) }
-        for other in serversInOrder where other.id != server.id { other.host.setImage(path, isThere: isThere) }
+        guard !path.hasPrefix(server.host.savedStateFolder + "/") else { return }
+        if isThere { sharedSavedStates.insert(path) } else { sharedSavedStates.remove(path) }
+        for other in serversInOrder where other.id != server.id { other.host.setSavedState(path, isThere: isThere) }
     }
 
     func cutPowerOfHost(of server: SimulatedServer) {

@@ -30,7 +30,7 @@ extension PoolSimulation {
         let entry = PoolEntry(
             command: .createPool(foundation), principal: .master(ServerID(1)), proposedAt: PoolTime(milliseconds: 1_699_999_990_000))
         return RaftStoredState(
-            hardState: RaftHardState(term: Term(1), votedFor: nil), snapshot: nil,
+            hardState: RaftHardState(term: Term(1), votedFor: nil), stateSnapshot: nil,
             entries: [
                 RaftEntry(index: LogIndex(1), term: Term(1), content: .configuration(configuration), size: 0),
                 RaftEntry(index: LogIndex(2), term: Term(1), content: .command(entry), size: entry.approximateSize),
@@ -48,7 +48,7 @@ extension PoolSimulation {
     func introduction(number: UInt64) -> NewServer {
         guard let name = ServerName("server\(number)") else { preconditionFailure("a name of our own is wrong") }
         return NewServer(
-            name: name, peerAddress: "server\(number):8899", queryAddress: "server\(number):4443", roles: .all,
+            name: name, peerAddress: "server\(number):8899", apiAddress: "server\(number):4443", roles: .all,
             key: SimulatedIdentity.digest(of: 1_000 + number), storage: UniqueIdentifier(high: number, low: 0xD15C),
             hardware: number.isMultiple(of: 2) ? Self.hardware(number) : nil)
     }
@@ -124,9 +124,9 @@ extension PoolSimulation {
         agent.raft.trailingEntries = 40
         // With so few entries in memory, slow followers and restarts need the disk.
         agent.raft.entriesInMemory = 8
-        agent.raft.snapshotPartBytes = 4_096
+        agent.raft.stateSnapshotPartBytes = 4_096
         agent.raft.inflightMessages = 8
-        agent.snapshotEntries = 150
+        agent.stateSnapshotEntries = 150
         agent.digestInterval = 50
         agent.starts = settings.starts
         return agent
@@ -229,7 +229,7 @@ enum SimulatedIdentity {
 
 /// A planted bug: the restored state has a different event history than the stored state. Only the digest shows the difference.
 private struct WrongDecoding: PoolStateDecoding {
-    let coding: WireSnapshotCoding
+    let coding: WireStateSnapshotCoding
 
     func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState {
         let state = try coding.decode(data)

@@ -102,7 +102,7 @@ extension PoolSimulation {
 
     /// Whether a machine waits for a lost server, for example because its memory is on the disk of that server.
     func isStranded(_ machine: VirtualMachine) -> Bool {
-        let involved = [machine.placement?.server, machine.migration?.target, machine.image?.server] + machine.leftovers.map(\.server)
+        let involved = [machine.placement?.server, machine.migration?.target, machine.savedState?.server] + machine.leftovers.map(\.server)
         return involved.contains { id in id.flatMap { servers[$0] }?.isLost ?? false }
     }
 

@@ -24,9 +24,9 @@ extension PoolSimulation {
             let move = SimulatedMove(transfer)
             server.requests.receptions[move] = id
             // The domain may never arrive, so the receiver gives up after a while. Without faults the sender gets enough time to finish.
-            let patience = random.nanoseconds(2_000_000_000...6_000_000_000)
+            let timeout = random.nanoseconds(2_000_000_000...6_000_000_000)
             let isHurried = settings.faults.lossMillionths > 0
-            queue.add(.moveAbandoned(server.id, boot: server.host.boot, id), at: now + (isHurried ? patience : 6_000_000_000))
+            queue.add(.moveAbandoned(server.id, boot: server.host.boot, id), at: now + (isHurried ? timeout : 6_000_000_000))
             guard let travelling = moving.removeValue(forKey: move) else { return }
             arrive(travelling, move, at: server)
         default: return

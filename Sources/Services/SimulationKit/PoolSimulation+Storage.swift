@@ -29,7 +29,7 @@ extension PoolSimulation {
             return violated("Servers \(rival.id) and \(server.id) work on storage task \(attempt.job) at the same time.")
         }
         server.storageWork[attempt] = SimulatedStorageWork(operation: operation)
-        if let sentence = checks.snapshotBroken(operation, on: server.id) { violated(sentence) }
+        if let sentence = checks.stateSnapshotBroken(operation, on: server.id) { violated(sentence) }
         queueStep(of: attempt, on: server)
     }
 

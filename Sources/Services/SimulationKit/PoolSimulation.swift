@@ -23,15 +23,15 @@ package final class PoolSimulation {
     var isHealing = false
     /// The bug that is injected on purpose; nil until the pool is founded.
     var plantedBug: PlantedBug?
-    /// The paths of the images on storage that all servers share.
-    var sharedImages: Set<String> = []
-    /// A planted bug: the image from which each machine last resumed.
-    var formerImages: [VirtualMachineID: DomainImage] = [:]
+    /// The paths of the saved states on storage that all servers share.
+    var sharedSavedStates: Set<String> = []
+    /// A planted bug: the saved state from which each machine last resumed.
+    var formerSavedStates: [VirtualMachineID: SavedStateLocation] = [:]
     /// Domains that arrived at a server before the server began to receive them.
     var moving: [SimulatedMove: TravellingDomain] = [:]
     /// The files of the shared repository.
     var storage = SimulatedStorage()
-    let coding = WireSnapshotCoding()
+    let coding = WireStateSnapshotCoding()
     let pool: PoolID
 
     package init(_ settings: SimulationSettings) {

@@ -6,7 +6,7 @@ import RaftCore
 /// One server's disk, with its durable data and its pending writes.
 struct SimulatedDisk {
     private(set) var hardState = RaftHardState.initial
-    private(set) var snapshot: RaftSnapshot?
+    private(set) var stateSnapshot: StateSnapshot?
     /// All entries on the disk. The first ones may be older than the snapshot.
     private(set) var entries: [RaftEntry] = []
     private(set) var pending: Deque<RaftWrite> = []
@@ -17,14 +17,14 @@ struct SimulatedDisk {
 
     init(_ stored: RaftStoredState) {
         hardState = stored.hardState
-        snapshot = stored.snapshot
+        stateSnapshot = stored.stateSnapshot
         entries = stored.entries
     }
 
-    var stored: RaftStoredState { RaftStoredState(hardState: hardState, snapshot: snapshot, entries: log) }
+    var stored: RaftStoredState { RaftStoredState(hardState: hardState, stateSnapshot: stateSnapshot, entries: log) }
     /// The entries after the snapshot.
-    private var log: [RaftEntry] { Array(entries.drop { entry in snapshot.map { entry.index <= $0.index } ?? false }) }
-    var lastIndex: LogIndex { entries.last?.index ?? snapshot?.index ?? .zero }
+    private var log: [RaftEntry] { Array(entries.drop { entry in stateSnapshot.map { entry.index <= $0.index } ?? false }) }
+    var lastIndex: LogIndex { entries.last?.index ?? stateSnapshot?.index ?? .zero }
 
     /// A copy of the data directory without pending writes, such as an operator may make.
     var copy: SimulatedDisk {
@@ -53,7 +53,7 @@ struct SimulatedDisk {
 
     /// Whether this entry, or a snapshot that includes it, is durable.
     func holds(_ index: LogIndex, _ term: Term) -> Bool {
-        if let snapshot, index <= snapshot.index { return true }
+        if let stateSnapshot, index <= stateSnapshot.index { return true }
         return entry(at: index)?.term == term
     }
 
@@ -77,10 +77,10 @@ struct SimulatedDisk {
 
     private mutating func perform(_ write: RaftWrite) {
         if let hardState = write.hardState, !forgetsHardState { self.hardState = hardState }
-        if let snapshot = write.snapshot {
-            self.snapshot = snapshot
-            let last = write.keptAfter ?? snapshot.index
-            entries.removeAll { write.snapshotReplacesLog || $0.index <= last }
+        if let stateSnapshot = write.stateSnapshot {
+            self.stateSnapshot = stateSnapshot
+            let last = write.keptAfter ?? stateSnapshot.index
+            entries.removeAll { write.stateSnapshotReplacesLog || $0.index <= last }
         }
         if let index = write.truncateFrom { entries.removeAll { $0.index >= index } }
         for entry in write.entries {

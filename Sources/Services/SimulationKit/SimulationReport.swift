@@ -49,7 +49,7 @@ package struct SimulationCounts: Hashable, Sendable {
     package internal(set) var starts = 0
     /// Core dumps of guests that crashed, rebooted or powered off by themselves.
     package internal(set) var dumps = 0
-    /// Guests that resumed from an image.
+    /// Guests that resumed from a saved state.
     package internal(set) var resumes = 0
     /// Domains that were received from another server.
     package internal(set) var receptions = 0
@@ -81,7 +81,7 @@ package struct SimulationCounts: Hashable, Sendable {
     /// Domains that were started without the pool.
     package internal(set) var foreignDomains = 0
     package internal(set) var membershipChanges = 0
-    package internal(set) var snapshots = 0
+    package internal(set) var stateSnapshots = 0
     /// Reads of log entries that were not in memory any more.
     package internal(set) var diskReads = 0
     /// Snapshots that servers received from the master.

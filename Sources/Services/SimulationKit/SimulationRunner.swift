@@ -58,7 +58,7 @@ package enum SimulationRunner {
             \(counts.slowDisks) slow disks, \(counts.stalledDisks) stalled disks, \(counts.restoredDisks) restored disks, \
             \(counts.lostServers) lost servers, \(counts.declarations) declared dead, \
             \(counts.blackouts) blackouts, \(counts.foreignDomains) foreign domains, \
-            \(counts.membershipChanges) membership changes, \(counts.snapshots) snapshots, \
+            \(counts.membershipChanges) membership changes, \(counts.stateSnapshots) snapshots, \
             \(counts.restores) restores
             """
     }

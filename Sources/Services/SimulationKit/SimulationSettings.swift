@@ -18,7 +18,7 @@ package struct SimulationSettings: Hashable, Sendable {
 
     private static var shortStarts: StartLimits {
         var limits = StartLimits()
-        limits.patience = .seconds(4)
+        limits.timeout = .seconds(4)
         limits.settling = .milliseconds(500)
         limits.firstPause = .seconds(1)
         limits.laterPause = .seconds(2)
@@ -164,7 +164,7 @@ package enum PlantedBug: String, Hashable, Sendable, CaseIterable {
     /// A follower acknowledges one entry more than it has.
     case overstatesMatch
     /// A snapshot lacks a tag.
-    case dropsTagInSnapshot
+    case dropsTagInStateSnapshot
     /// The state of one server diverges: it restores a different event history, as if it had applied an entry differently.
     case appliesDifferently
     /// A forwarded write is sent twice, the second time with another request identity.
@@ -175,8 +175,8 @@ package enum PlantedBug: String, Hashable, Sendable, CaseIterable {
     case runsUnasked
     /// After a restart of the agent, the starts of its former runs are repeated.
     case replaysStarts
-    /// A cold start builds the machine from the image of its last resume.
-    case reusesImages
+    /// A cold start builds the machine from the saved state of its last resume.
+    case reusesSavedStates
     /// The source of a migration resumes its guest without a committed decision.
     case resumesBySelf
     /// The target of a migration starts the guest as soon as it is received.

@@ -28,7 +28,7 @@ struct PackageUseTests {
 
     @Test("a refused import deletes its package; an interrupted one keeps it for the next attempt")
     func deletesPackage() async throws {
-        let refusal = ClientError.problem(ProblemDocument(.conflict, cause: "There is a template win.", cure: "Choose another name."))
+        let refusal = ClientError.problem(ProblemDocument(.conflict, cause: "There is a template win.", remedy: "Choose another name."))
         for (error, isDeleted) in [(refusal, true), (ClientError.unreachable(cause: "It is off."), false), (.cancelled, false)] {
             try await withClient { _, _ in
                 .answer(status: 200, body: "{}")
@@ -51,7 +51,7 @@ struct PackageUseTests {
         let own = volume("own", machines: ["web01"])
         let list = VolumeListDocument(volumes: [own, volume("data", machines: ["db01", "web01"]), volume("cd", kind: "iso", machines: [])])
         let (volumes, data) = (try Self.text(list), try Self.text(volume("data", machines: ["db01"])))
-        let gone = try Self.text(ProblemDocument(.notFound, cause: "There is no volume own.", cure: "List them."))
+        let gone = try Self.text(ProblemDocument(.notFound, cause: "There is no volume own.", remedy: "List them."))
         let machine = try Self.text(
             MachineDocument(
                 name: "web01", id: 7, uuid: "7a1d3c0e-4b6f-4e0e-9f57-2f1f0ab36c11", status: "PoweredOff", cause: nil, intent: "stopped",

@@ -24,7 +24,7 @@ struct StorageClientTests {
 
     /// The answer to a new volume whose name is taken.
     private static func taken() throws -> StandInReply {
-        var problem = ProblemDocument(.conflict, cause: "There is a volume debian.", cure: "Choose another name.")
+        var problem = ProblemDocument(.conflict, cause: "There is a volume debian.", remedy: "Choose another name.")
         problem.refusal = "volume-name-taken"
         return .answer(status: 409, body: try text(problem))
     }
@@ -34,7 +34,7 @@ struct StorageClientTests {
         let files = try Self.text(StoredFileListDocument(files: []))
         let bravo = try await StandInServer(pool) { _, _ in .answer(status: 200, body: files) }
         let place = Locked("https://\(bravo.address)/v1/repositories/OVS/files?x=1")
-        let problem = try Self.text(ProblemDocument(.elsewhere, cause: "Another server sees it.", cure: "Ask that one."))
+        let problem = try Self.text(ProblemDocument(.elsewhere, cause: "Another server sees it.", remedy: "Ask that one."))
         let alpha = try await StandInServer(pool) { _, _ in
             .answer(status: 307, headers: ["Location": place.withLockedValue { $0 }], body: problem)
         }

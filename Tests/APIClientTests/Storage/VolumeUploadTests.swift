@@ -45,7 +45,7 @@ struct VolumeUploadTests {
                 return .answer(status: 204, headers: ["Upload-Offset": String(content.utf8.count)], body: "")
             default: break
             }
-            return Self.answer(ProblemDocument(.notFound, cause: "Nothing is here.", cure: "Look elsewhere."), status: 404)
+            return Self.answer(ProblemDocument(.notFound, cause: "Nothing is here.", remedy: "Look elsewhere."), status: 404)
         }
 
         private static func answer(_ document: some Encodable, status: Int = 200) -> StandInReply {
@@ -123,7 +123,7 @@ struct VolumeUploadTests {
         try await withServer(length: Self.text.utf8.count) { client, path, _, receiver in
             receiver.withLockedValue { $0.address = "127.0.0.1:1" }
             var rhythm = UploadRhythm()
-            rhythm.patience = .zero
+            rhythm.timeout = .zero
             let upload = VolumeUpload(try OutgoingFile(path: path), to: "debian", client, rhythm: rhythm)
 
             let error = await #expect(throws: ClientError.self) { try await upload.run { _ in } }

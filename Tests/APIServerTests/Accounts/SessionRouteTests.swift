@@ -101,31 +101,31 @@ struct SessionRouteTests {
 
     @Test("after ten wrong passwords an address has to wait for each further one, but others do not")
     func delays() {
-        let gates = LoginGates()
+        let rateLimiter = LoginRateLimiter()
         let start = MonotonicInstant.zero + .seconds(1_000)
         let (attacker, other) = (ClientAddress("10.0.0.1"), ClientAddress("10.0.0.2"))
 
-        let wrong = (0..<11).map { _ in gates.begin("ulla", from: attacker, at: start) }
-        let owner = gates.begin("ulla", from: other, at: start)
-        gates.forget("ulla", from: other)
+        let wrong = (0..<11).map { _ in rateLimiter.begin("ulla", from: attacker, at: start) }
+        let owner = rateLimiter.begin("ulla", from: other, at: start)
+        rateLimiter.forget("ulla", from: other)
         let right = (0..<40).map { _ in
-            defer { gates.forget("ulla", from: other) }
-            return gates.begin("ulla", from: other, at: start)
+            defer { rateLimiter.forget("ulla", from: other) }
+            return rateLimiter.begin("ulla", from: other, at: start)
         }
 
         #expect(wrong.dropLast().allSatisfy { $0 == nil } && wrong.last == .seconds(10))
         #expect(owner == nil && right.allSatisfy { $0 == nil })
-        #expect(gates.begin("ulla", from: attacker, at: start + .seconds(10)) == nil)
+        #expect(rateLimiter.begin("ulla", from: attacker, at: start + .seconds(10)) == nil)
     }
 
     @Test("many addresses together can send only some wrong passwords for one name")
     func delaysNames() {
-        let gates = LoginGates()
+        let rateLimiter = LoginRateLimiter()
         let start = MonotonicInstant.zero + .seconds(1_000)
 
-        let waits = (0..<100).map { gates.begin("ulla", from: ClientAddress("10.0.0.\($0)"), at: start) }
+        let waits = (0..<100).map { rateLimiter.begin("ulla", from: ClientAddress("10.0.0.\($0)"), at: start) }
 
         #expect(waits.count { $0 == nil } == APILimits.guessesOfName)
-        #expect(gates.begin("anna", from: ClientAddress("10.0.0.99"), at: start) == nil)
+        #expect(rateLimiter.begin("anna", from: ClientAddress("10.0.0.99"), at: start) == nil)
     }
 }

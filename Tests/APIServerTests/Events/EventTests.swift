@@ -216,7 +216,7 @@ struct EventTests {
     private static let stream = ["accept": "text/event-stream"]
 
     @Test("the number of streams is limited in total and for each principal; a refusal has Retry-After")
-    func seats() async throws {
+    func permits() async throws {
         let scene = try await Scene()
         for _ in 0..<APILimits.eventStreamsOfPrincipal {
             #expect(try await scene.reply("GET", "/v1/events", headers: Self.stream).status == 200)
@@ -238,18 +238,18 @@ struct EventTests {
 
     @Test("the reserved seat of a stream that never starts becomes free after a time")
     func lapses() async throws {
-        let seats = EventStreamSeats(most: 1, mostOfPrincipal: 1)
+        let permits = ConcurrencyLimit(most: 1, mostOfPrincipal: 1)
         let (one, two) = (Caller.Payer.server(ServerID(1)), Caller.Payer.server(ServerID(2)))
 
-        let first = await seats.keep(for: one, at: .zero)
-        let early = await seats.keep(for: two, at: .zero + .seconds(9))
-        let late = await seats.keep(for: two, at: .zero + .seconds(10))
+        let first = await permits.keep(for: one, at: .zero)
+        let early = await permits.keep(for: two, at: .zero + .seconds(9))
+        let late = await permits.keep(for: two, at: .zero + .seconds(10))
         guard case .kept(let lapsed) = first, case .kept(let ticket) = late else { return #expect(Bool(false), "there were no seats") }
-        let tooLate = await seats.take(lapsed)
-        let taken = await seats.take(ticket)
-        let whileTaken = await seats.keep(for: one, at: .zero + .seconds(1_000))
-        await seats.leave(ticket)
-        let after = await seats.keep(for: one, at: .zero + .seconds(1_000))
+        let tooLate = await permits.take(lapsed)
+        let taken = await permits.take(ticket)
+        let whileTaken = await permits.keep(for: one, at: .zero + .seconds(1_000))
+        await permits.leave(ticket)
+        let after = await permits.keep(for: one, at: .zero + .seconds(1_000))
 
         #expect(early == .full && !tooLate && taken && whileTaken == .full)
         guard case .kept = after else { return #expect(Bool(false), "the seat was not released") }

@@ -23,7 +23,7 @@ import Testing
             for round in 0..<rounds {
                 let bytes = random.altered(Array(requests[round % requests.count].utf8))
                 // The empty lines end an incomplete request. Otherwise only the time limit of the port would cause an answer.
-                let answer = await port.exchange([bytes, Array("\r\n\r\n\r\n\r\n".utf8)], patience: .milliseconds(500))
+                let answer = await port.exchange([bytes, Array("\r\n\r\n\r\n\r\n".utf8)], timeout: .milliseconds(500))
                 if !answer.isEmpty { answered += 1 }
                 #expect(answer.isEmpty || answer.hasPrefix("HTTP/1.1 "), "seed \(seed), round \(round)")
                 #expect(!answer.hasPrefix("HTTP/1.1 5"), "seed \(seed), round \(round)")
@@ -55,11 +55,11 @@ extension SplitMix64 {
 
 extension Port {
     /// Works like `exchange`, but with a time limit.
-    fileprivate func exchange(_ parts: [[UInt8]], patience: Duration) async -> String {
+    fileprivate func exchange(_ parts: [[UInt8]], timeout: Duration) async -> String {
         await withThrowingTaskGroup(of: String?.self) { group in
             group.addTask { try await self.exchange(parts) }
             group.addTask {
-                try await Task.sleep(for: patience)
+                try await Task.sleep(for: timeout)
                 return nil
             }
             defer { group.cancelAll() }

@@ -39,64 +39,64 @@ struct LimitTests {
 
     @Test("connections are limited for each address; a new one may replace an idle one, but not often, and closed ones do not count")
     func connectionsOfAddress() {
-        let gates = ClientGates()
+        let rateLimiter = ClientRateLimiter()
         let address = ClientAddress("10.0.0.1")
 
-        let seats = (0..<200).compactMap { _ in gates.enter(address, at: start) {} }
-        let other = gates.enter(ClientAddress("10.0.0.2"), at: start) {}
-        seats.last?.leave()
-        let again = gates.enter(address, at: start) {}
-        let oneMore = gates.enter(address, at: start) {}
+        let permits = (0..<200).compactMap { _ in rateLimiter.enter(address, at: start) {} }
+        let other = rateLimiter.enter(ClientAddress("10.0.0.2"), at: start) {}
+        permits.last?.leave()
+        let again = rateLimiter.enter(address, at: start) {}
+        let oneMore = rateLimiter.enter(address, at: start) {}
 
-        #expect(seats.count == APILimits.connectionsOfAddress + APILimits.displacementBurst)
+        #expect(permits.count == APILimits.connectionsOfAddress + APILimits.displacementBurst)
         #expect(other != nil && again != nil && oneMore == nil)
-        #expect(gates.connections == APILimits.connectionsOfAddress + 1)
-        #expect(gates.refusedConnections == 200 - APILimits.connectionsOfAddress + 1)
+        #expect(rateLimiter.connections == APILimits.connectionsOfAddress + 1)
+        #expect(rateLimiter.refusedConnections == 200 - APILimits.connectionsOfAddress + 1)
     }
 
     @Test("unknown callers cannot lock others out: a new connection replaces their oldest one, but not that of a known caller")
     func strangersMakeRoom() {
-        let gates = ClientGates()
+        let rateLimiter = ClientRateLimiter()
         let closed = Mutex<[Int]>([])
-        gates.enter(ClientAddress("10.0.0.1"), at: start) { closed.withLock { $0.append(-1) } }?.recognise()
+        rateLimiter.enter(ClientAddress("10.0.0.1"), at: start) { closed.withLock { $0.append(-1) } }?.recognise()
 
         for number in 0..<APILimits.connections {
             let address = ClientAddress("10.1.\(number / 250).\(number % 250)")
-            _ = gates.enter(address, at: start) { closed.withLock { $0.append(number) } }
+            _ = rateLimiter.enter(address, at: start) { closed.withLock { $0.append(number) } }
         }
-        let newcomer = gates.enter(ClientAddress("10.0.0.2"), at: start) {}
+        let newcomer = rateLimiter.enter(ClientAddress("10.0.0.2"), at: start) {}
 
         let order = closed.withLock { $0 }
 
-        #expect(newcomer != nil && gates.connections == APILimits.strangers + 1)
+        #expect(newcomer != nil && rateLimiter.connections == APILimits.strangers + 1)
         #expect(order == Array(0...(APILimits.connections - APILimits.strangers)))
     }
 
     @Test("known callers can have all connections")
     func knownCallersFill() {
-        let gates = ClientGates()
+        let rateLimiter = ClientRateLimiter()
 
         for number in 0..<APILimits.connections {
-            gates.enter(ClientAddress("10.1.\(number / 250).\(number % 250)"), at: start) {}?.recognise()
+            rateLimiter.enter(ClientAddress("10.1.\(number / 250).\(number % 250)"), at: start) {}?.recognise()
         }
 
-        #expect(gates.connections == APILimits.connections)
-        let oneMore = gates.enter(ClientAddress("10.0.0.1"), at: start) {}
+        #expect(rateLimiter.connections == APILimits.connections)
+        let oneMore = rateLimiter.enter(ClientAddress("10.0.0.1"), at: start) {}
         #expect(oneMore == nil)
     }
 
     @Test("an idle connection is replaced before one with a running request, but slow requests cannot keep all seats")
     func idleStrangersLeaveFirst() {
-        let gates = ClientGates()
+        let rateLimiter = ClientRateLimiter()
         let closed = Mutex<[Int]>([])
         for number in 0..<APILimits.strangers {
-            let seat = gates.enter(ClientAddress("10.1.0.\(number)"), at: start) { closed.withLock { $0.append(number) } }
-            if number != 7 { seat?.setAnswering(true) }
+            let permit = rateLimiter.enter(ClientAddress("10.1.0.\(number)"), at: start) { closed.withLock { $0.append(number) } }
+            if number != 7 { permit?.setAnswering(true) }
         }
 
-        let first = gates.enter(ClientAddress("10.0.0.1"), at: start) {}
+        let first = rateLimiter.enter(ClientAddress("10.0.0.1"), at: start) {}
         first?.setAnswering(true)
-        let second = gates.enter(ClientAddress("10.0.0.1"), at: start) {}
+        let second = rateLimiter.enter(ClientAddress("10.0.0.1"), at: start) {}
         let order = closed.withLock { $0 }
 
         #expect(first != nil && second != nil)
@@ -117,7 +117,7 @@ struct LimitTests {
     @Test("a principal with too many requests gets 429 and Retry-After, but others do not")
     func tooFast() async throws {
         let scene = try await Scene()
-        for _ in 0..<APILimits.requestBurst { _ = scene.service.gates.request(of: .account(AccountID(1)), at: FakeClock.now) }
+        for _ in 0..<APILimits.requestBurst { _ = scene.service.rateLimiter.request(of: .account(AccountID(1)), at: FakeClock.now) }
 
         let refused = try await scene.send("GET", "/v1/master")
         let other = try await scene.send("GET", "/v1/master", as: "vera")

@@ -6,11 +6,11 @@ import Testing
 
 @Suite("The texts of refusals")
 struct RefusalTextTests {
-    @Test("the first sentence is the cause, and all others are the cure")
-    func keepsWholeCure() {
+    @Test("the first sentence is the cause, and all others are the remedy")
+    func keepsWholeRemedy() {
         let refusal = APIRefusal(PoolRefusal(.serverAlive, "Server beta was on. Wait 10 seconds. Then repeat it."))
 
-        #expect(refusal.problem.cure == "Wait 10 seconds. Then repeat it.")
+        #expect(refusal.problem.remedy == "Wait 10 seconds. Then repeat it.")
         #expect(refusal.problem.detail == "Server beta was on. Wait 10 seconds. Then repeat it.")
     }
 

@@ -66,7 +66,7 @@ struct LivePage {
             expected[name] = Self.byNumber(list)
         }
         guard case .object(var whole) = try await scene.send("GET", "/v1/pool", as: account).document(JSONValue.self) else { return false }
-        (whole["answer"], whole["time"]) = (nil, nil)
+        (whole["meta"], whole["time"]) = (nil, nil)
         while documents.filter({ !$0.value.isEmpty }) != expected.filter({ !$0.value.isEmpty }) || pool != .object(whole) {
             guard try await next() != nil else { return false }
         }

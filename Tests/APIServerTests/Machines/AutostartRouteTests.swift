@@ -39,7 +39,7 @@ struct AutostartRouteTests {
     }
 
     @Test("a machine that should run but does not is shown with the cause, and counted in the metrics")
-    func showsObstacle() async throws {
+    func showsBlockedReason() async throws {
         let scene = try await Scene()
         _ = try await scene.createMachine(preferred: ["beta"])
         _ = try await scene.createMachine("web02")
@@ -55,9 +55,9 @@ struct AutostartRouteTests {
         let stopped = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
 
         #expect(shown.status == "PoweredOff" && shown.intent == "running" && shown.operations.contains("stop"))
-        #expect(shown.obstacle?.contains("beta was declared dead") == true, "\(shown.obstacle ?? "")")
-        #expect(listed.map(\.obstacle) == [shown.obstacle, nil])
+        #expect(shown.blockedReason?.contains("beta was declared dead") == true, "\(shown.blockedReason ?? "")")
+        #expect(listed.map(\.blockedReason) == [shown.blockedReason, nil])
         #expect(metrics.contains("\novm_machines_awaiting_start 1\n"))
-        #expect(stopped.obstacle == nil && stopped.intent == "stopped")
+        #expect(stopped.blockedReason == nil && stopped.intent == "stopped")
     }
 }

@@ -51,7 +51,7 @@ struct ConfigurationRouteTests {
 
         #expect(allowed.status == 200, "\(allowed.text)")
         #expect(try allowed.document(MachineDocument.self).requirements.onCrash == "preserve")
-        #expect(refused.status == 409 && refused.problem?.cure == "Stop it first: `ovm vm stop web01`.", "\(refused.text)")
+        #expect(refused.status == 409 && refused.problem?.remedy == "Stop it first: `ovm vm stop web01`.", "\(refused.text)")
     }
 
     @Test("a new text is refused if the configuration has changed since it was read")

@@ -153,7 +153,7 @@ struct DeviceRouteTests {
         let scene = try await Scene()
         try await scene.shareMachines()
         _ = try await scene.createMachine()
-        _ = try await scene.send("PATCH", "/v1/pool/settings", #"{"release": ["/OVS"]}"#)
+        _ = try await scene.send("PATCH", "/v1/pool/settings", #"{"allowDiskPaths": ["/OVS"]}"#)
 
         #expect(try await scene.send("POST", "/v1/vms/web01/disks", Self.disk, as: "vera").status == 403)
         #expect(try await scene.send("POST", "/v1/vms/web01/disks", Self.disk, as: "ulla").status == 200)

@@ -11,7 +11,7 @@ struct HostAccessRouteTests {
     private func scene() async throws -> Scene {
         let scene = try await Scene()
         try await scene.shareMachines()
-        let answer = try await scene.send("PATCH", "/v1/pool/settings", #"{"release": ["/OVS/users", "/dev/users"]}"#)
+        let answer = try await scene.send("PATCH", "/v1/pool/settings", #"{"allowDiskPaths": ["/OVS/users", "/dev/users"]}"#)
         try #require(answer.status == 200, "\(answer.text)")
         return scene
     }
@@ -25,7 +25,7 @@ struct HostAccessRouteTests {
         "name = 'web01'; memory = 64\nbootloader = 'pygrub'\ndisk = ['/OVS/users/web01.img,raw,xvda,w']\n\(line)\n"
     }
 
-    @Test("a user can choose no setting that reaches the server, and the refusal names it and a cure")
+    @Test("a user can choose no setting that reaches the server, and the refusal names it and a remedy")
     func refusesUsers() async throws {
         let scene = try await scene()
 
@@ -165,11 +165,11 @@ struct HostAccessRouteTests {
     func releasesStorage() async throws {
         let scene = try await scene()
 
-        let refused = try await scene.send("PATCH", "/v1/pool/settings", #"{"release": ["/OVS"]}"#, as: "ulla")
-        let withdrawn = try await scene.send("PATCH", "/v1/pool/settings", #"{"unrelease": ["/OVS/users/"]}"#)
+        let refused = try await scene.send("PATCH", "/v1/pool/settings", #"{"allowDiskPaths": ["/OVS"]}"#, as: "ulla")
+        let withdrawn = try await scene.send("PATCH", "/v1/pool/settings", #"{"disallowDiskPaths": ["/OVS/users/"]}"#)
 
         #expect(refused.status == 403)
-        #expect(try withdrawn.document(PoolSettingsDocument.self).releasedPaths == ["/dev/users"])
+        #expect(try withdrawn.document(PoolSettingsDocument.self).allowedDiskPaths == ["/dev/users"])
         #expect(try await create(Self.configuration(""), as: "ulla", in: scene).status == 403)
     }
 }

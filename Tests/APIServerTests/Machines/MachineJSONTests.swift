@@ -9,12 +9,12 @@ struct MachineJSONTests {
     /// Has a value in each field, and texts that JSON must escape.
     private static let full = #"""
         {"autostart": true, "cause": "A \"b\"\n\\ /ä\u0001", "configuration": "c", "configurationVersion": "d", "epoch": 1, "group": "e",
-         "id": 18446744073709551615, "image": {"server": "f"}, "intent": "g", "leftoversOn": ["h", "i"], "locked": false,
-         "migration": {"to": "j", "isLive": true}, "name": "k", "obstacle": "l", "operations": [], "owner": "m", "preferredServers": ["n"],
+         "id": 18446744073709551615, "savedState": {"server": "f"}, "intent": "g", "leftoversOn": ["h", "i"], "locked": false,
+         "migration": {"to": "j", "isLive": true}, "name": "k", "blockedReason": "l", "operations": [], "owner": "m", "preferredServers": ["n"],
          "requirements": {"diskPaths": ["/o"], "domainType": "p", "maximumMemoryMiB": 2, "maximumVirtualCPUs": 3, "memoryMiB": 4,
            "interfaces": [{"bridge": "q", "rateKbps": 5}, {"bridge": "r", "rateKbps": 6}], "newImageMiB": 7, "onCrash": "s",
            "onPowerOff": "t", "onReboot": "u", "virtualCPUs": 8},
-         "rules": ["v"], "seenOn": [{"server": "w", "domain": 9}], "server": "x", "startDelaySeconds": 10, "startOrder": -11, "status": "y",
+         "rules": ["v"], "unmanagedDomains": [{"server": "w", "domain": 9}], "server": "x", "startDelaySeconds": 10, "startOrder": -11, "status": "y",
          "suspendsTo": {"server": "z"}, "tagCount": 12, "task": 13, "uuid": "A", "warnings": [{"line": 14, "column": 15, "message": "B"}]}
         """#
 

@@ -135,8 +135,8 @@ struct MachineRouteTests {
         let changed = try await scene.send("PATCH", "/v1/vms/web01", #"{"preferredServers": ["beta", "betta"]}"#)
         let ruled = try await scene.send("PATCH", "/v1/vms/web01", #"{"addRules": ["spread"]}"#)
 
-        #expect(created.problem?.kind == .notFound && created.problem?.cure.contains("alpha") == true, "\(created)")
-        #expect(changed.problem?.kind == .notFound && changed.problem?.cure.contains("beta") == true, "\(changed)")
+        #expect(created.problem?.kind == .notFound && created.problem?.remedy.contains("alpha") == true, "\(created)")
+        #expect(changed.problem?.kind == .notFound && changed.problem?.remedy.contains("beta") == true, "\(changed)")
         #expect(ruled.problem?.kind == .notFound && ruled.problem?.detail.contains("spread") == true, "\(ruled)")
     }
 
@@ -164,9 +164,9 @@ struct MachineRouteTests {
 
         #expect(answer.status == 409)
         #expect(answer.problem?.refusal == "machine-name-taken")
-        let cure = "Choose another name, or look at that machine: `ovm vm show web01`."
-        #expect(answer.problem?.detail == "There is already a virtual machine named web01. \(cure)" && answer.problem?.cure == cure)
-        #expect(answer.problem?.answer?.master == "alpha")
+        let remedy = "Choose another name, or look at that machine: `ovm vm show web01`."
+        #expect(answer.problem?.detail == "There is already a virtual machine named web01. \(remedy)" && answer.problem?.remedy == remedy)
+        #expect(answer.problem?.meta?.master == "alpha")
     }
 
     @Test("a machine is listed without its vm.cfg, changed and deleted")
@@ -318,18 +318,18 @@ struct MachineRouteTests {
         #expect(answer.problem?.servers?.map { $0.refusal?.type } == ["not-enough-memory", "not-preferred"])
         #expect(answer.problem?.servers?.first?.refusal?.message == "alpha has 4096 MiB of memory free, but the machine needs 5000 MiB.")
         #expect(answer.problem?.detail.hasPrefix("No server can take virtual machine web01. Server alpha has 4096 MiB") == true)
-        #expect(answer.problem?.cure.hasPrefix("Stop other virtual machines") == true)
+        #expect(answer.problem?.remedy.hasPrefix("Stop other virtual machines") == true)
     }
 
     @Test("an explanation of a machine that cannot start has the same reason as the start, unless its server is assumed to be gone")
     func explainsRefusal() async throws {
         let scene = try await Scene()
         _ = try await scene.createMachine()
-        func obstacle(_ query: String = "") async throws -> String? {
-            try await scene.send("GET", "/v1/vms/web01/explain\(query)").document(ExplanationDocument.self).obstacle
+        func blockedReason(_ query: String = "") async throws -> String? {
+            try await scene.send("GET", "/v1/vms/web01/explain\(query)").document(ExplanationDocument.self).blockedReason
         }
 
-        let off = try await obstacle()
+        let off = try await blockedReason()
         _ = try await scene.send("POST", "/v1/vms/web01/start")
         await scene.gateway.apply(
             .reachability(server: ServerID(2), session: SessionNumber(1), isReachable: false), .master(ServerID(1)))
@@ -337,8 +337,8 @@ struct MachineRouteTests {
 
         #expect(off == nil)
         #expect(start.problem?.detail.contains("it has the status Unknown. Server beta is unreachable") == true)
-        #expect(try await obstacle() == start.problem?.detail)
-        #expect(try await obstacle("?without=beta") == nil)
+        #expect(try await blockedReason() == start.problem?.detail)
+        #expect(try await blockedReason("?without=beta") == nil)
     }
 
     @Test("an explanation of a running machine names its server, and does not advise a reboot")
@@ -351,7 +351,7 @@ struct MachineRouteTests {
 
         let explanation = try await scene.send("GET", "/v1/vms/web01/explain").document(ExplanationDocument.self)
 
-        #expect(explanation.obstacle == "Virtual machine web01 already runs on server alpha.")
+        #expect(explanation.blockedReason == "Virtual machine web01 already runs on server alpha.")
     }
 
     @Test("an explanation has each server's shares, also for another size or without a server")

@@ -30,13 +30,13 @@ struct MigrationRouteTests {
             .server(ServerID(2)))
         let handed = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
 
-        #expect(check.from == "alpha" && check.chosen == "beta" && check.obstacle == nil && !check.isLive)
+        #expect(check.from == "alpha" && check.chosen == "beta" && check.blockedReason == nil && !check.isLive)
         #expect(check.servers.last?.refusal?.type == "runs-there" && check.servers.last?.server == "alpha")
         #expect(begun.status == 202 && begun.headers["Location"]?.hasPrefix("/v1/tasks/") == true, "\(begun.text)")
         #expect(try begun.document(TaskBegunDocument.self).task.kind == "migrate")
         #expect(moving.status == "Migrating" && moving.server == "alpha" && moving.operations == ["stop"])
         #expect(moving.migration == MigrationDocument(to: "beta", isLive: false, bandwidthMiB: 25))
-        #expect(late.obstacle?.contains("is Migrating") == true)
+        #expect(late.blockedReason?.contains("is Migrating") == true)
         #expect(handed.server == "beta" && handed.migration == nil && handed.leftoversOn == ["alpha"])
     }
 
@@ -48,9 +48,9 @@ struct MigrationRouteTests {
         for name in ["alpha", "beta"] { _ = try await scene.send("PUT", "/v1/servers/\(name)/maintenance") }
         let hindered = try await scene.send("GET", "/v1/vms/web01/explain").document(ExplanationDocument.self)
 
-        #expect(larger.chosen == nil && larger.cure == nil)
+        #expect(larger.chosen == nil && larger.remedy == nil)
         #expect(
-            hindered.cure == "An account with the role `manager` can take alpha out of maintenance: `ovm server maintenance off alpha`.")
+            hindered.remedy == "An account with the role `manager` can take alpha out of maintenance: `ovm server maintenance off alpha`.")
     }
 
     @Test("the check has the advice of the refusal, and names a suitable server if the requested one is not")
@@ -63,10 +63,10 @@ struct MigrationRouteTests {
         let hindered = try await scene.send("GET", "/v1/vms/web01/migration").document(MigrationCheckDocument.self)
         let refused = try await scene.send("POST", "/v1/vms/web01/migrate", #"{"server":"beta"}"#)
 
-        #expect(free.cure == nil)
-        #expect(there.cure == "Choose another server, for example beta.")
+        #expect(free.remedy == nil)
+        #expect(there.remedy == "Choose another server, for example beta.")
         #expect(
-            hindered.cure == "An account with the role `manager` can take beta out of maintenance: `ovm server maintenance off beta`.")
+            hindered.remedy == "An account with the role `manager` can take beta out of maintenance: `ovm server maintenance off beta`.")
         #expect(refused.problem?.detail.hasSuffix("`ovm server maintenance off beta`.") == true, "\(refused.text)")
     }
 

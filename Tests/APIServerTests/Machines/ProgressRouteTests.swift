@@ -59,7 +59,7 @@ struct ProgressRouteTests {
 
         #expect(task.status == "running" && task.progress?.phase == "waiting for its server")
         #expect(task.cause?.contains("ovm server declare-dead beta") == true)
-        #expect(pool.obstacles?.first?.contains("ovm server declare-dead beta") == true)
+        #expect(pool.blockedReasons?.first?.contains("ovm server declare-dead beta") == true)
     }
 
     @Test("there may be no progress, and for an ended task the master is not asked")

@@ -20,22 +20,22 @@ struct SuspendRouteTests {
         let listed = try await scene.send("GET", "/v1/vms").document(MachineListDocument.self)
         let suspended = try await scene.send("POST", "/v1/vms/web01/suspend")
         await scene.observe(id, .suspended)
-        await scene.observe(id, .stopped(.requested, cause: "Its memory is in its image."))
+        await scene.observe(id, .stopped(.requested, cause: "Its memory is in its saved state."))
         let resting = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
         let start = try await scene.send("POST", "/v1/vms/web01/start")
         let resumed = try await scene.send("POST", "/v1/vms/web01/resume")
         let resuming = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
 
-        let image = ImageDocument(server: "alpha", sharedRoot: "/OVS")
+        let savedState = SavedStateDocument(server: "alpha", sharedRoot: "/OVS")
         #expect(early.status == 409 && start.status == 409)
-        #expect(running.suspendsTo == image && running.image == nil && running.operations.contains("suspend"))
+        #expect(running.suspendsTo == savedState && running.savedState == nil && running.operations.contains("suspend"))
         #expect(listed.machines.first?.suspendsTo == nil)
         #expect(suspended.status == 202 && resumed.status == 202, "\(suspended.text) \(resumed.text)")
         #expect(try resumed.document(TaskBegunDocument.self).task.kind == "resume")
-        #expect(resting.status == "Suspended" && resting.image == image && resting.operations == ["resume", "stop"])
+        #expect(resting.status == "Suspended" && resting.savedState == savedState && resting.operations == ["resume", "stop"])
         #expect(
-            start.problem?.cure.hasSuffix(
+            start.problem?.remedy.hasSuffix(
                 "Resume it (`ovm vm resume web01`), or discard the saved memory with a forced stop (`ovm vm stop web01 --force`).") == true)
-        #expect(resuming.status == "Resuming" && resuming.image == image)
+        #expect(resuming.status == "Resuming" && resuming.savedState == savedState)
     }
 }

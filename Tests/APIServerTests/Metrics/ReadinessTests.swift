@@ -32,7 +32,7 @@ struct ReadinessTests {
         await scene.gateway.silenceMaster()
         let service = PoolAPI(
             gateway: scene.gateway, archive: scene.archive, issuer: CurrentAuthority(scene.authority), clock: scene.gateway.clock,
-            readyPatience: .milliseconds(1))
+            readyTimeout: .milliseconds(1))
 
         await #expect(throws: APIRefusal.self) { try await service.readiness() }
         do throws(APIRefusal) {

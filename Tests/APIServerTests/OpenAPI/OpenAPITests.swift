@@ -219,7 +219,7 @@ struct OpenAPITests {
 
         for (schema, answer) in answers {
             let value = try JSONSerialization.jsonObject(with: Data(answer.body), options: .fragmentsAllowed)
-            #expect(mismatches(value, .named(schema), at: schema, allowing: ["answer"]) == [])
+            #expect(mismatches(value, .named(schema), at: schema, allowing: ["meta"]) == [])
             #expect(SchemaValidator(document: try document()).mismatches(value, ["$ref": "#/components/schemas/\(schema)"]) == [])
         }
     }

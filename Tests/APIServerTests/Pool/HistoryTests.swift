@@ -47,7 +47,7 @@ struct HistoryTests {
         func list(_ query: String, as account: String) async throws -> Substring {
             let answer = try await scene.send("GET", "/v1/\(kind)\(query)", as: account)
             #expect(answer.status == 200, "\(answer.text)")
-            return answer.text.replacing(#/"answer":\{[^}]*\}/#, with: "")[...]
+            return answer.text.replacing(#/"meta":\{[^}]*\}/#, with: "")[...]
         }
         let at = "?at=\(await scene.gateway.state.appliedIndex.number)"
         let then = try await list(at, as: "admin")
@@ -136,7 +136,7 @@ struct HistoryTests {
         #expect(state.servers.map(\.inMaintenance) == [false, false])
         #expect(state.servers.allSatisfy { !$0.isMaster })
         #expect(answer.headers["Ovm-Index"] == String(index + 2))
-        #expect(try answer.document(Answered<PoolStateDocument>.self).answer.index == index + 2)
+        #expect(try answer.document(Answered<PoolStateDocument>.self).meta.index == index + 2)
     }
 
     @Test("with a base, a state has only the machines that differ, forwards and backwards")

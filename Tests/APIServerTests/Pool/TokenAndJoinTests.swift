@@ -23,7 +23,7 @@ struct TokenAndJoinTests {
         let signing = try SigningRequest(key: key)
         var document = JoinRequestDocument(
             pool: token.poolText, tokenID: token.tokenID, secret: token.secretText, name: name, peerAddress: "10.0.0.3:8899",
-            queryAddress: "10.0.0.3:4443", storage: "00000000-0000-0000-0000-000000000003",
+            apiAddress: "10.0.0.3:4443", storage: "00000000-0000-0000-0000-000000000003",
             signingRequest: String(decoding: signing.pem, as: UTF8.self), signingRequestCode: Self.code(signing, token.secret),
             time: APITime(milliseconds: FakeClock.start + 2_000), hypervisor: "simulated")
         change(&document)
@@ -75,7 +75,7 @@ struct TokenAndJoinTests {
     func refusesHostName() async throws {
         let scene = try await Scene()
         let token = try await createToken(scene)
-        let body = try request(token, key: try PrivateKey.generate()) { $0.queryAddress = "xen_3:4443" }
+        let body = try request(token, key: try PrivateKey.generate()) { $0.apiAddress = "xen_3:4443" }
 
         let answer = try await scene.send("POST", "/v1/join", bytes: body, as: nil)
 
@@ -190,7 +190,7 @@ struct TokenAndJoinTests {
             let problem = try #require(answer.problem)
             #expect(problem.kind == kind, "\(problem.detail)")
             #expect(problem.detail.contains(words), "\(problem.detail)")
-            #expect(problem.cure.hasSuffix("."), "\(problem.cure)")
+            #expect(problem.remedy.hasSuffix("."), "\(problem.remedy)")
             #expect(!answer.text.contains(token.secretText))
         }
         #expect(try await scene.send("POST", "/v1/join", bytes: try request(token, key: key), as: nil).status == 200)

@@ -118,7 +118,7 @@ struct RuleRouteTests {
         #expect(try left.document(MachineDocument.self).rules == ["spread"])
         #expect(refused.status == 409 && refused.problem?.refusal == "rule-membership")
         #expect(
-            refused.problem?.cure
+            refused.problem?.remedy
                 == "To add virtual machine web03, give it the tag \"role\" (`ovm vm tag set web03 KEY VALUE`).")
         #expect(try await scene.send("GET", "/v1/vms/web03").document(MachineDocument.self).requirements.memoryMiB == 300)
         #expect(try await scene.send("PATCH", "/v1/vms/web03", #"{"addRules": ["none"]}"#).status == 404)

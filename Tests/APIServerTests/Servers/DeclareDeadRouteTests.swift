@@ -37,16 +37,16 @@ struct DeclareDeadRouteTests {
     @Test("a server that does not work shows what to do, and after a restart of the pool without it, nothing proposes to start its agent")
     func showsNextStep() async throws {
         let scene = try await Self.lostServer()
-        func obstacle() async throws -> String {
-            try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self).obstacle ?? "none"
+        func blockedReason() async throws -> String {
+            try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self).blockedReason ?? "none"
         }
-        func toDo() async throws -> [String]? { try await scene.send("GET", "/v1/pool").document(PoolDocument.self).obstacles }
+        func toDo() async throws -> [String]? { try await scene.send("GET", "/v1/pool").document(PoolDocument.self).blockedReasons }
 
-        let lost = try await obstacle()
+        let lost = try await blockedReason()
         await scene.gateway.apply(.recoverPool(without: [ServerID(2)]), .master(ServerID(1)))
-        let (leftOut, shown) = (try await obstacle(), try await toDo())
+        let (leftOut, shown) = (try await blockedReason(), try await toDo())
         _ = try await scene.send("POST", Self.path, #"{"session": 1}"#)
-        let dead = try await obstacle()
+        let dead = try await blockedReason()
 
         #expect(lost.contains("systemctl start ovm-agent") && lost.contains("ovm server declare-dead beta"))
         #expect(shown == ["Server beta is unreachable. \(leftOut)"])
@@ -55,7 +55,7 @@ struct DeclareDeadRouteTests {
             #expect(text.contains("ovm server remove beta") && text.contains("join again with an empty data directory"), "\(text)")
             #expect(!text.contains("systemctl start") && !text.contains("reboot"), "\(text)")
         }
-        #expect(try await scene.send("GET", "/v1/servers/alpha").document(ServerDocument.self).obstacle == nil)
+        #expect(try await scene.send("GET", "/v1/servers/alpha").document(ServerDocument.self).blockedReason == nil)
     }
 
     @Test("only for administrators, with the server's last session in the body")
@@ -73,17 +73,17 @@ struct DeclareDeadRouteTests {
     }
 
     @Test("if the agent is refused afterwards, the server and the pool show the reason and what to do")
-    func showsObstacle() async throws {
+    func showsBlockedReason() async throws {
         let scene = try await Self.lostServer()
         _ = try await scene.send("POST", Self.path, #"{"session": 1}"#)
-        let obstacle = try #require(await scene.gateway.state.servers[ServerID(2)]?.refusalOfDeadBoot)
+        let blockedReason = try #require(await scene.gateway.state.servers[ServerID(2)]?.refusalOfDeadBoot)
         await scene.gateway.apply(
-            .sessionBlocked(server: ServerID(2), session: SessionNumber(1), obstacle: obstacle), .server(ServerID(2)))
+            .sessionBlocked(server: ServerID(2), session: SessionNumber(1), blockedReason: blockedReason), .server(ServerID(2)))
 
         let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
 
-        #expect(pool.obstacles == [obstacle])
-        #expect(beta.status == "blocked" && beta.obstacle == obstacle)
+        #expect(pool.blockedReasons == [blockedReason])
+        #expect(beta.status == "blocked" && beta.blockedReason == blockedReason)
     }
 }

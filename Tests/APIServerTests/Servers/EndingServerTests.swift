@@ -15,7 +15,7 @@ struct EndingServerTests {
         await #expect(processExitsWith: .success) {
             try await Port.with { port in
                 let secure = SecureHTTPChannel(
-                    http: HTTP1Channel(responder: { _, _, _ in }), tls: port.tls, gates: ClientGates())
+                    http: HTTP1Channel(responder: { _, _, _ in }), tls: port.tls, rateLimiter: ClientRateLimiter())
                 let group = MultiThreadedEventLoopGroup.singleton
                 let closed = group.next().makePromise(of: Void.self)
                 let server = try await ServerBootstrap(group: group)

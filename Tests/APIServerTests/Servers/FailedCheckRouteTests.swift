@@ -19,6 +19,6 @@ struct FailedCheckRouteTests {
         let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
 
         #expect(alpha.failedChecks?.map(\.code) == ["a-future-code", "no-bridge"] && beta.failedChecks == nil)
-        #expect(pool.obstacles?.count == 2 && pool.obstacles?.last?.hasSuffix(ServerFault.noBridge.cure) == true)
+        #expect(pool.blockedReasons?.count == 2 && pool.blockedReasons?.last?.hasSuffix(ServerFault.noBridge.remedy) == true)
     }
 }

@@ -41,7 +41,7 @@ struct ProcessorRouteTests {
         let code = Cryptography.authenticationCode(for: signing.der, key: token.secret)
         let document = JoinRequestDocument(
             pool: token.poolText, tokenID: token.tokenID, secret: token.secretText, name: "gamma", peerAddress: "10.0.0.3:8899",
-            queryAddress: "10.0.0.3:4443", storage: "00000000-0000-0000-0000-000000000003",
+            apiAddress: "10.0.0.3:4443", storage: "00000000-0000-0000-0000-000000000003",
             signingRequest: String(decoding: signing.pem, as: UTF8.self), signingRequestCode: Base64URL.encode(code),
             time: APITime(milliseconds: FakeClock.start), hypervisor: "simulated", processor: processor)
         return try await scene.send(

@@ -62,7 +62,7 @@ struct ForeignGroupTests {
             let target = sample.target.replacing("NAME", with: name)
             let answer = try await pool.scene.send(sample.method, target, bytes: sample.body, as: "mallory", headers: headers)
             let problem = answer.problem
-            return "\(answer.status) \(problem?.detail ?? "") \(problem?.cure ?? "") \(problem?.refusal ?? "")".replacing(
+            return "\(answer.status) \(problem?.detail ?? "") \(problem?.remedy ?? "") \(problem?.refusal ?? "")".replacing(
                 name, with: "NAME")
         }
 

@@ -89,8 +89,9 @@ struct TwoGroups {
             .observed(
                 machine.id, server: server, session: SessionNumber(1), epoch: machine.epoch, .waiting(task, cause: "The vault is shut.")),
             .server(server))
-        let stray = StrayDomain(machine: try await self.machine("payroll-web").id, domain: 77, epoch: nil)
-        await scene.gateway.apply(.strays(server: ServerID(2), session: SessionNumber(1), [stray]), .server(ServerID(2)))
+        let unmanagedDomain = UnmanagedDomain(machine: try await self.machine("payroll-web").id, domain: 77, epoch: nil)
+        await scene.gateway.apply(
+            .unmanagedDomains(server: ServerID(2), session: SessionNumber(1), [unmanagedDomain]), .server(ServerID(2)))
     }
 
     func machine(_ name: String) async throws -> VirtualMachine {

@@ -60,9 +60,9 @@ struct UploadTests {
         let form = try await patch(path, [1], at: 0, ["content-type": "text/plain"])
         let page = try await patch(path, [1], at: 0, ["host": "alpha:4443", "origin": "https://evil.example"])
 
-        #expect(late.status == 409 && late.problem?.cure == "Continue at byte 0.")
+        #expect(late.status == 409 && late.problem?.remedy == "Continue at byte 0.")
         #expect([none, long, version].map(\.status) == [400, 413, 412])
-        #expect(json.status == 415 && json.problem?.cure.contains(ResumableUpload.mediaType) == true && form.status == 415)
+        #expect(json.status == 415 && json.problem?.remedy.contains(ResumableUpload.mediaType) == true && form.status == 415)
         #expect(page.status == 403)
         #expect(storage.volumes.content(of: task).isEmpty)
     }
@@ -125,24 +125,24 @@ struct UploadTests {
         let (ended, last) = (try await patch(path, [1], at: 0), try await patch(path, [], at: 4))
         let unknown = try await patch("/v1/uploads/1", [1], at: 0)
 
-        #expect(full.status == 507 && full.problem?.cure == "Delete volumes there.")
+        #expect(full.status == 507 && full.problem?.remedy == "Delete volumes there.")
         // A tus client asks for the offset once more after its last byte.
         #expect(ended.status == 409 && last.status == 204)
         #expect(unknown.status == 404)
     }
 
     @Test("each account sends a limited number of files at once, and an ended request frees its place")
-    func seats() async throws {
+    func permits() async throws {
         let (path, _) = try await begin(bytes: 1_000)
         for offset in 0..<(2 * APILimits.uploadsOfPrincipal) {
             #expect(try await patch(path, [1], at: offset).status == 204)
         }
         let ulla = try #require(await storage.scene.gateway.state.account(named: "ulla")?.id)
         for _ in 0..<APILimits.uploadsOfPrincipal {
-            guard case .kept(let ticket) = await storage.scene.service.uploadSeats.keep(for: .account(ulla), at: FakeClock.now) else {
+            guard case .kept(let ticket) = await storage.scene.service.uploadLimit.keep(for: .account(ulla), at: FakeClock.now) else {
                 return #expect(Bool(false))
             }
-            _ = await storage.scene.service.uploadSeats.take(ticket)
+            _ = await storage.scene.service.uploadLimit.take(ticket)
         }
 
         let refused = try await patch(path, [1], at: 2 * APILimits.uploadsOfPrincipal)

@@ -98,7 +98,7 @@ struct LargePool {
     private static func server(_ number: Int) throws -> NewServer {
         guard let name = ServerName("xen\(number)") else { throw Unexpected() }
         return NewServer(
-            name: name, peerAddress: "\(name):8899", queryAddress: "\(name):4443", roles: .all, key: try digest(3),
+            name: name, peerAddress: "\(name):8899", apiAddress: "\(name):4443", roles: .all, key: try digest(3),
             storage: UniqueIdentifier(high: 2, low: UInt64(number)))
     }
 

@@ -55,8 +55,8 @@ extension VolumeError {
         let isKnown = strerror_r(code, &text, text.count) == 0
         let reason = isKnown ? String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self) : "error \(code)"
         guard code != ENOSPC, code != EDQUOT else {
-            let cure = place.map { "Free some space in \($0)" } ?? "Delete unused disks or ISO files"
-            return VolumeError(.full, "The server cannot \(action), because no space is left. \(cure), then try again.")
+            let remedy = place.map { "Free some space in \($0)" } ?? "Delete unused disks or ISO files"
+            return VolumeError(.full, "The server cannot \(action), because no space is left. \(remedy), then try again.")
         }
         guard code != ENOMEM, code != EMFILE, code != ENFILE else {
             return VolumeError(.other, "The server cannot \(action): \(reason). Try again when the server is less busy.")

@@ -4,7 +4,7 @@ import AgentPorts
 struct ConversionProgress {
     private static let longest = 64
 
-    private let patience: Duration
+    private let timeout: Duration
     private let report: (Int) -> Void
     private var advanced = ContinuousClock.now
     private var permille = 0
@@ -12,8 +12,8 @@ struct ConversionProgress {
     private var text: [UInt8] = []
 
     /// - Parameter patience: the longest time without progress.
-    init(patience: Duration, report: @escaping (Int) -> Void) {
-        self.patience = patience
+    init(timeout: Duration, report: @escaping (Int) -> Void) {
+        self.timeout = timeout
         self.report = report
     }
 
@@ -28,10 +28,10 @@ struct ConversionProgress {
     }
 
     func check() throws(VolumeError) {
-        guard ContinuousClock.now < advanced + patience else {
+        guard ContinuousClock.now < advanced + timeout else {
             throw VolumeError(
                 .other,
-                "The conversion of the disk image made no progress for \(patience.components.seconds) s. Check the storage, then try again."
+                "The conversion of the disk image made no progress for \(timeout.components.seconds) s. Check the storage, then try again."
             )
         }
     }

@@ -30,7 +30,7 @@ final class ImageConversion: Sendable {
     private let slices: [Slice]
     private let job: @Sendable (Slice) -> Sandbox.Job
     private let draft: DraftFile
-    private let patience: Duration
+    private let timeout: Duration
     private let report: @Sendable (Int) -> Void
     private let state = Mutex(State())
 
@@ -47,7 +47,7 @@ final class ImageConversion: Sendable {
         slices = (0..<count).map { Slice(offset: Int64($0) * length, length: $0 == count - 1 ? nil : length) }
         job = { .convert($0, of: member, in: path, to: draft.path, bytesPerSecond: count > 1 ? bytesPerSecond / 2 : bytesPerSecond) }
         self.draft = draft
-        patience = limits.patience(forDiskOf: member.size.count)
+        timeout = limits.timeout(forDiskOf: member.size.count)
         self.report = report
     }
 
@@ -71,7 +71,7 @@ final class ImageConversion: Sendable {
     private func convertSlices(in sandbox: Sandbox, _ stop: StopSign) {
         do throws(VolumeError) {
             while let number = beginSlice() {
-                var progress = ConversionProgress(patience: patience) { self.advance(number, to: $0) }
+                var progress = ConversionProgress(timeout: timeout) { self.advance(number, to: $0) }
                 try sandbox.run(
                     job(slices[number]),
                     check: { () throws(VolumeError) in

@@ -10,14 +10,14 @@ final class ArrivingDigest: Sendable {
     private let stream = Mutex(SHA256Stream())
     private let queue = DispatchQueue(label: "ovm.upload.digest")
     /// The parts that may wait, because each of them needs memory. They keep the thread busy until the client's next request has begun.
-    private let seats = DispatchSemaphore(value: 4)
+    private let permits = DispatchSemaphore(value: 4)
 
     /// Adds the next part. Blocks while too many others wait.
     func add(_ part: [UInt8]) {
-        seats.wait()
+        permits.wait()
         queue.async {
             self.stream.withLock { stream in part.withUnsafeBytes { stream.add($0) } }
-            self.seats.signal()
+            self.permits.signal()
         }
     }
 

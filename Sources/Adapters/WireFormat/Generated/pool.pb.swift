@@ -309,7 +309,7 @@ nonisolated struct WireNewServer: Sendable {
 
   var peerAddress: String = String()
 
-  var queryAddress: String = String()
+  var apiAddress: String = String()
 
   var roles: UInt32 = 0
 
@@ -736,9 +736,9 @@ nonisolated struct WireChangeSettings: Sendable {
   /// Sets the pool's time to that of the entry.
   var correctsTime: Bool = false
 
-  var releasedPaths: [String] = []
+  var allowedDiskPaths: [String] = []
 
-  var unreleasedPaths: [String] = []
+  var disallowedDiskPaths: [String] = []
 
   /// An empty list lets the pool choose.
   var voters: WirePreferredServers {
@@ -818,7 +818,7 @@ nonisolated struct WireHello: Sendable {
   /// Clears the value of `hardware`. Subsequent reads from it will return its default value.
   mutating func clearHardware() {self._hardware = nil}
 
-  var strays: [WireStray] = []
+  var unmanagedDomains: [WireUnmanagedDomain] = []
 
   var addresses: WireAddresses {
     get {_addresses ?? WireAddresses()}
@@ -842,7 +842,7 @@ nonisolated struct WireHello: Sendable {
 }
 
 /// An unmanaged domain: no placement on its server needs it. Without an epoch, the pool did not create it.
-nonisolated struct WireStray: Sendable {
+nonisolated struct WireUnmanagedDomain: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -867,7 +867,7 @@ nonisolated struct WireStray: Sendable {
   fileprivate var _epoch: UInt64? = nil
 }
 
-nonisolated struct WireStrays: Sendable {
+nonisolated struct WireUnmanagedDomains: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -876,7 +876,7 @@ nonisolated struct WireStrays: Sendable {
 
   var session: UInt64 = 0
 
-  var strays: [WireStray] = []
+  var unmanagedDomains: [WireUnmanagedDomain] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -906,7 +906,7 @@ nonisolated struct WireSessionBlocked: Sendable {
 
   var session: UInt64 = 0
 
-  var obstacle: String = String()
+  var blockedReason: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1535,8 +1535,8 @@ nonisolated struct WireObserved: Sendable {
   init() {}
 }
 
-/// Without a root, the image is on the local disk of its server.
-nonisolated struct WireImage: Sendable {
+/// Without a root, the saved state is on the local disk of its server.
+nonisolated struct WireSavedState: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -1561,7 +1561,7 @@ nonisolated struct WireImage: Sendable {
   fileprivate var _root: String? = nil
 }
 
-nonisolated struct WireImageRemoved: Sendable {
+nonisolated struct WireSavedStateRemoved: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -1823,27 +1823,27 @@ nonisolated struct WireChangeRule: Sendable {
 }
 
 /// The way to end a running guest. The guest is asked to shut down, unless `destroy` is set.
-nonisolated struct WireEndManner: Sendable {
+nonisolated struct WireShutdownMode: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var destroy: Bool = false
 
-  var patienceNanoseconds: Int64 {
-    get {_patienceNanoseconds ?? 0}
-    set {_patienceNanoseconds = newValue}
+  var timeoutNanoseconds: Int64 {
+    get {_timeoutNanoseconds ?? 0}
+    set {_timeoutNanoseconds = newValue}
   }
-  /// Returns true if `patienceNanoseconds` has been explicitly set.
-  var hasPatienceNanoseconds: Bool {self._patienceNanoseconds != nil}
-  /// Clears the value of `patienceNanoseconds`. Subsequent reads from it will return its default value.
-  mutating func clearPatienceNanoseconds() {self._patienceNanoseconds = nil}
+  /// Returns true if `timeoutNanoseconds` has been explicitly set.
+  var hasTimeoutNanoseconds: Bool {self._timeoutNanoseconds != nil}
+  /// Clears the value of `timeoutNanoseconds`. Subsequent reads from it will return its default value.
+  mutating func clearTimeoutNanoseconds() {self._timeoutNanoseconds = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _patienceNanoseconds: Int64? = nil
+  fileprivate var _timeoutNanoseconds: Int64? = nil
 }
 
 /// The new owner and the new group of a virtual machine. An absent one does not change.
@@ -1896,18 +1896,18 @@ nonisolated struct WireMachineRequest: Sendable {
     set {request = .start(newValue)}
   }
 
-  var stop: WireEndManner {
+  var stop: WireShutdownMode {
     get {
       if case .stop(let v)? = request {return v}
-      return WireEndManner()
+      return WireShutdownMode()
     }
     set {request = .stop(newValue)}
   }
 
-  var reboot: WireEndManner {
+  var reboot: WireShutdownMode {
     get {
       if case .reboot(let v)? = request {return v}
-      return WireEndManner()
+      return WireShutdownMode()
     }
     set {request = .reboot(newValue)}
   }
@@ -2038,8 +2038,8 @@ nonisolated struct WireMachineRequest: Sendable {
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
     case start(Bool)
-    case stop(WireEndManner)
-    case reboot(WireEndManner)
+    case stop(WireShutdownMode)
+    case reboot(WireShutdownMode)
     case pause(Bool)
     case unpause(Bool)
     case suspend(Bool)
@@ -3163,12 +3163,12 @@ nonisolated struct WireCommand: Sendable {
     set {kind = .serverFacts(newValue)}
   }
 
-  var strays: WireStrays {
+  var unmanagedDomains: WireUnmanagedDomains {
     get {
-      if case .strays(let v)? = kind {return v}
-      return WireStrays()
+      if case .unmanagedDomains(let v)? = kind {return v}
+      return WireUnmanagedDomains()
     }
-    set {kind = .strays(newValue)}
+    set {kind = .unmanagedDomains(newValue)}
   }
 
   var reachability: WireReachability {
@@ -3203,12 +3203,12 @@ nonisolated struct WireCommand: Sendable {
     set {kind = .leftoverGone(newValue)}
   }
 
-  var imageRemoved: WireImageRemoved {
+  var savedStateRemoved: WireSavedStateRemoved {
     get {
-      if case .imageRemoved(let v)? = kind {return v}
-      return WireImageRemoved()
+      if case .savedStateRemoved(let v)? = kind {return v}
+      return WireSavedStateRemoved()
     }
-    set {kind = .imageRemoved(newValue)}
+    set {kind = .savedStateRemoved(newValue)}
   }
 
   var rotateAuthority: Bool {
@@ -3365,12 +3365,12 @@ nonisolated struct WireCommand: Sendable {
     case released(WireReleased)
     case sessionBlocked(WireSessionBlocked)
     case serverFacts(WireServerFacts)
-    case strays(WireStrays)
+    case unmanagedDomains(WireUnmanagedDomains)
     case reachability(WireReachability)
     case observed(WireObserved)
     case migrationReported(WireMigrationReported)
     case leftoverGone(WireLeftoverGone)
-    case imageRemoved(WireImageRemoved)
+    case savedStateRemoved(WireSavedStateRemoved)
     case rotateAuthority(Bool)
     case replaceAuthority(WireReplaceAuthority)
     case createToken(WireCreateToken)
@@ -3788,7 +3788,7 @@ nonisolated struct WireHeartbeatAnswer: Sendable {
   init() {}
 }
 
-nonisolated struct WireSnapshotPart: Sendable {
+nonisolated struct WireStateSnapshotPart: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -3819,7 +3819,7 @@ nonisolated struct WireSnapshotPart: Sendable {
   fileprivate var _configuration: WireConfiguration? = nil
 }
 
-nonisolated struct WireSnapshotAnswer: Sendable {
+nonisolated struct WireStateSnapshotAnswer: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -3974,20 +3974,20 @@ nonisolated struct WireRaftMessage: Sendable {
     set {body = .heartbeatAnswer(newValue)}
   }
 
-  var snapshotPart: WireSnapshotPart {
+  var stateSnapshotPart: WireStateSnapshotPart {
     get {
-      if case .snapshotPart(let v)? = body {return v}
-      return WireSnapshotPart()
+      if case .stateSnapshotPart(let v)? = body {return v}
+      return WireStateSnapshotPart()
     }
-    set {body = .snapshotPart(newValue)}
+    set {body = .stateSnapshotPart(newValue)}
   }
 
-  var snapshotAnswer: WireSnapshotAnswer {
+  var stateSnapshotAnswer: WireStateSnapshotAnswer {
     get {
-      if case .snapshotAnswer(let v)? = body {return v}
-      return WireSnapshotAnswer()
+      if case .stateSnapshotAnswer(let v)? = body {return v}
+      return WireStateSnapshotAnswer()
     }
-    set {body = .snapshotAnswer(newValue)}
+    set {body = .stateSnapshotAnswer(newValue)}
   }
 
   var timeoutNow: WireTimeoutNow {
@@ -4042,8 +4042,8 @@ nonisolated struct WireRaftMessage: Sendable {
     case appendRefused(WireAppendRefused)
     case heartbeat(WireHeartbeat)
     case heartbeatAnswer(WireHeartbeatAnswer)
-    case snapshotPart(WireSnapshotPart)
-    case snapshotAnswer(WireSnapshotAnswer)
+    case stateSnapshotPart(WireStateSnapshotPart)
+    case stateSnapshotAnswer(WireStateSnapshotAnswer)
     case timeoutNow(WireTimeoutNow)
     case readIndexRequest(WireReadIndexRequest)
     case readIndexAnswer(WireReadIndexAnswer)
@@ -4883,20 +4883,20 @@ nonisolated struct WireServerState: @unchecked Sendable {
     set {_uniqueStorage()._changedAt = newValue}
   }
 
-  var strays: [WireStray] {
-    get {_storage._strays}
-    set {_uniqueStorage()._strays = newValue}
+  var unmanagedDomains: [WireUnmanagedDomain] {
+    get {_storage._unmanagedDomains}
+    set {_uniqueStorage()._unmanagedDomains = newValue}
   }
 
   /// The reason why the agent cannot open the next session.
-  var obstacle: String {
-    get {_storage._obstacle ?? String()}
-    set {_uniqueStorage()._obstacle = newValue}
+  var blockedReason: String {
+    get {_storage._blockedReason ?? String()}
+    set {_uniqueStorage()._blockedReason = newValue}
   }
-  /// Returns true if `obstacle` has been explicitly set.
-  var hasObstacle: Bool {_storage._obstacle != nil}
-  /// Clears the value of `obstacle`. Subsequent reads from it will return its default value.
-  mutating func clearObstacle() {_uniqueStorage()._obstacle = nil}
+  /// Returns true if `blockedReason` has been explicitly set.
+  var hasBlockedReason: Bool {_storage._blockedReason != nil}
+  /// Clears the value of `blockedReason`. Subsequent reads from it will return its default value.
+  mutating func clearBlockedReason() {_uniqueStorage()._blockedReason = nil}
 
   var death: WireDeath {
     get {_storage._death ?? WireDeath()}
@@ -4914,50 +4914,50 @@ nonisolated struct WireServerState: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireStopOrder: Sendable {
+nonisolated struct WirePendingStop: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var manner: WireEndManner {
-    get {_manner ?? WireEndManner()}
-    set {_manner = newValue}
+  var mode: WireShutdownMode {
+    get {_mode ?? WireShutdownMode()}
+    set {_mode = newValue}
   }
-  /// Returns true if `manner` has been explicitly set.
-  var hasManner: Bool {self._manner != nil}
-  /// Clears the value of `manner`. Subsequent reads from it will return its default value.
-  mutating func clearManner() {self._manner = nil}
+  /// Returns true if `mode` has been explicitly set.
+  var hasMode: Bool {self._mode != nil}
+  /// Clears the value of `mode`. Subsequent reads from it will return its default value.
+  mutating func clearMode() {self._mode = nil}
 
-  var image: WireImage {
-    get {_image ?? WireImage()}
-    set {_image = newValue}
+  var savedState: WireSavedState {
+    get {_savedState ?? WireSavedState()}
+    set {_savedState = newValue}
   }
-  /// Returns true if `image` has been explicitly set.
-  var hasImage: Bool {self._image != nil}
-  /// Clears the value of `image`. Subsequent reads from it will return its default value.
-  mutating func clearImage() {self._image = nil}
+  /// Returns true if `savedState` has been explicitly set.
+  var hasSavedState: Bool {self._savedState != nil}
+  /// Clears the value of `savedState`. Subsequent reads from it will return its default value.
+  mutating func clearSavedState() {self._savedState = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _manner: WireEndManner? = nil
-  fileprivate var _image: WireImage? = nil
+  fileprivate var _mode: WireShutdownMode? = nil
+  fileprivate var _savedState: WireSavedState? = nil
 }
 
-nonisolated struct WireSuspendOrder: Sendable {
+nonisolated struct WirePendingSuspend: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var image: WireImage {
-    get {_image ?? WireImage()}
-    set {_image = newValue}
+  var savedState: WireSavedState {
+    get {_savedState ?? WireSavedState()}
+    set {_savedState = newValue}
   }
-  /// Returns true if `image` has been explicitly set.
-  var hasImage: Bool {self._image != nil}
-  /// Clears the value of `image`. Subsequent reads from it will return its default value.
-  mutating func clearImage() {self._image = nil}
+  /// Returns true if `savedState` has been explicitly set.
+  var hasSavedState: Bool {self._savedState != nil}
+  /// Clears the value of `savedState`. Subsequent reads from it will return its default value.
+  mutating func clearSavedState() {self._savedState = nil}
 
   var isWhole: Bool = false
 
@@ -4965,10 +4965,10 @@ nonisolated struct WireSuspendOrder: Sendable {
 
   init() {}
 
-  fileprivate var _image: WireImage? = nil
+  fileprivate var _savedState: WireSavedState? = nil
 }
 
-nonisolated struct WireMachineOrder: Sendable {
+nonisolated struct WirePendingOperation: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -4984,7 +4984,7 @@ nonisolated struct WireMachineOrder: Sendable {
 
   var isWaiting: Bool = false
 
-  var action: WireMachineOrder.OneOf_Action? = nil
+  var action: WirePendingOperation.OneOf_Action? = nil
 
   var start: Bool {
     get {
@@ -4994,18 +4994,18 @@ nonisolated struct WireMachineOrder: Sendable {
     set {action = .start(newValue)}
   }
 
-  var stop: WireStopOrder {
+  var stop: WirePendingStop {
     get {
       if case .stop(let v)? = action {return v}
-      return WireStopOrder()
+      return WirePendingStop()
     }
     set {action = .stop(newValue)}
   }
 
-  var reboot: WireEndManner {
+  var reboot: WireShutdownMode {
     get {
       if case .reboot(let v)? = action {return v}
-      return WireEndManner()
+      return WireShutdownMode()
     }
     set {action = .reboot(newValue)}
   }
@@ -5026,10 +5026,10 @@ nonisolated struct WireMachineOrder: Sendable {
     set {action = .unpause(newValue)}
   }
 
-  var suspend: WireSuspendOrder {
+  var suspend: WirePendingSuspend {
     get {
       if case .suspend(let v)? = action {return v}
-      return WireSuspendOrder()
+      return WirePendingSuspend()
     }
     set {action = .suspend(newValue)}
   }
@@ -5062,11 +5062,11 @@ nonisolated struct WireMachineOrder: Sendable {
 
   nonisolated enum OneOf_Action: Equatable, Sendable {
     case start(Bool)
-    case stop(WireStopOrder)
-    case reboot(WireEndManner)
+    case stop(WirePendingStop)
+    case reboot(WireShutdownMode)
     case pause(Bool)
     case unpause(Bool)
-    case suspend(WireSuspendOrder)
+    case suspend(WirePendingSuspend)
     case migrate(WireMigration)
     case resize(Bool)
     case changeDevice(WireChangeDevice)
@@ -5139,12 +5139,12 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
     set {_uniqueStorage()._domain = .restart(newValue)}
   }
 
-  var image: WireImage {
+  var savedState: WireSavedState {
     get {
-      if case .image(let v)? = _storage._domain {return v}
-      return WireImage()
+      if case .savedState(let v)? = _storage._domain {return v}
+      return WireSavedState()
     }
-    set {_uniqueStorage()._domain = .image(newValue)}
+    set {_uniqueStorage()._domain = .savedState(newValue)}
   }
 
   var migration: Bool {
@@ -5187,8 +5187,8 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
     set {_uniqueStorage()._domain = .ended(newValue)}
   }
 
-  var order: WireMachineOrder {
-    get {_storage._order ?? WireMachineOrder()}
+  var order: WirePendingOperation {
+    get {_storage._order ?? WirePendingOperation()}
     set {_uniqueStorage()._order = newValue}
   }
   /// Returns true if `order` has been explicitly set.
@@ -5211,7 +5211,7 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
   nonisolated enum OneOf_Domain: Equatable, Sendable {
     case boot(Bool)
     case restart(Bool)
-    case image(WireImage)
+    case savedState(WireSavedState)
     case migration(Bool)
     case running(Bool)
     case paused(Bool)
@@ -5225,19 +5225,19 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-nonisolated struct WireDeletedImage: Sendable {
+nonisolated struct WireDeletedSavedState: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var image: WireImage {
-    get {_image ?? WireImage()}
-    set {_image = newValue}
+  var savedState: WireSavedState {
+    get {_savedState ?? WireSavedState()}
+    set {_savedState = newValue}
   }
-  /// Returns true if `image` has been explicitly set.
-  var hasImage: Bool {self._image != nil}
-  /// Clears the value of `image`. Subsequent reads from it will return its default value.
-  mutating func clearImage() {self._image = nil}
+  /// Returns true if `savedState` has been explicitly set.
+  var hasSavedState: Bool {self._savedState != nil}
+  /// Clears the value of `savedState`. Subsequent reads from it will return its default value.
+  mutating func clearSavedState() {self._savedState = nil}
 
   var task: UInt64 = 0
 
@@ -5245,7 +5245,7 @@ nonisolated struct WireDeletedImage: Sendable {
 
   init() {}
 
-  fileprivate var _image: WireImage? = nil
+  fileprivate var _savedState: WireSavedState? = nil
 }
 
 nonisolated struct WireMachinePhase: Sendable {
@@ -5271,20 +5271,20 @@ nonisolated struct WireMachinePhase: Sendable {
     set {phase = .failed(newValue)}
   }
 
-  var suspended: WireImage {
+  var suspended: WireSavedState {
     get {
       if case .suspended(let v)? = phase {return v}
-      return WireImage()
+      return WireSavedState()
     }
     set {phase = .suspended(newValue)}
   }
 
-  var deletingImage: WireDeletedImage {
+  var deletingSavedState: WireDeletedSavedState {
     get {
-      if case .deletingImage(let v)? = phase {return v}
-      return WireDeletedImage()
+      if case .deletingSavedState(let v)? = phase {return v}
+      return WireDeletedSavedState()
     }
-    set {phase = .deletingImage(newValue)}
+    set {phase = .deletingSavedState(newValue)}
   }
 
   var placed: WireMachinePlacement {
@@ -5300,8 +5300,8 @@ nonisolated struct WireMachinePhase: Sendable {
   nonisolated enum OneOf_Phase: Equatable, Sendable {
     case stopped(Bool)
     case failed(Bool)
-    case suspended(WireImage)
-    case deletingImage(WireDeletedImage)
+    case suspended(WireSavedState)
+    case deletingSavedState(WireDeletedSavedState)
     case placed(WireMachinePlacement)
 
   }
@@ -6452,7 +6452,7 @@ nonisolated struct WireStorageState: Sendable {
   init() {}
 }
 
-nonisolated struct WirePoolSnapshot: @unchecked Sendable {
+nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -6639,9 +6639,9 @@ nonisolated struct WirePoolSnapshot: @unchecked Sendable {
     set {_uniqueStorage()._groups = newValue}
   }
 
-  var releasedPaths: [String] {
-    get {_storage._releasedPaths}
-    set {_uniqueStorage()._releasedPaths = newValue}
+  var allowedDiskPaths: [String] {
+    get {_storage._allowedDiskPaths}
+    set {_uniqueStorage()._allowedDiskPaths = newValue}
   }
 
   /// Absent if the pool never had a repository.
@@ -7242,7 +7242,7 @@ nonisolated extension WireRequirements: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireNewServer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NewServer"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}peer_address\0\u{3}query_address\0\u{1}roles\0\u{1}key\0\u{1}storage\0\u{2}\u{e}hardware\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}peer_address\0\u{3}api_address\0\u{1}roles\0\u{1}key\0\u{1}storage\0\u{2}\u{e}hardware\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7252,7 +7252,7 @@ nonisolated extension WireNewServer: SwiftProtobuf.Message, SwiftProtobuf._Messa
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.peerAddress) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.queryAddress) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.apiAddress) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.roles) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.key) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._storage) }()
@@ -7273,8 +7273,8 @@ nonisolated extension WireNewServer: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.peerAddress.isEmpty {
       try visitor.visitSingularStringField(value: self.peerAddress, fieldNumber: 2)
     }
-    if !self.queryAddress.isEmpty {
-      try visitor.visitSingularStringField(value: self.queryAddress, fieldNumber: 3)
+    if !self.apiAddress.isEmpty {
+      try visitor.visitSingularStringField(value: self.apiAddress, fieldNumber: 3)
     }
     if self.roles != 0 {
       try visitor.visitSingularUInt32Field(value: self.roles, fieldNumber: 4)
@@ -7294,7 +7294,7 @@ nonisolated extension WireNewServer: SwiftProtobuf.Message, SwiftProtobuf._Messa
   static func ==(lhs: WireNewServer, rhs: WireNewServer) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.peerAddress != rhs.peerAddress {return false}
-    if lhs.queryAddress != rhs.queryAddress {return false}
+    if lhs.apiAddress != rhs.apiAddress {return false}
     if lhs.roles != rhs.roles {return false}
     if lhs.key != rhs.key {return false}
     if lhs._storage != rhs._storage {return false}
@@ -7963,7 +7963,7 @@ nonisolated extension WireCreatePool: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{3}shared_paths\0\u{3}unshared_paths\0\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}released_paths\0\u{3}unreleased_paths\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{3}shared_paths\0\u{3}unshared_paths\0\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7978,8 +7978,8 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.unsharedPaths) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.correctsTime) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._voters) }()
-      case 90: try { try decoder.decodeRepeatedStringField(value: &self.releasedPaths) }()
-      case 91: try { try decoder.decodeRepeatedStringField(value: &self.unreleasedPaths) }()
+      case 90: try { try decoder.decodeRepeatedStringField(value: &self.allowedDiskPaths) }()
+      case 91: try { try decoder.decodeRepeatedStringField(value: &self.disallowedDiskPaths) }()
       default: break
       }
     }
@@ -8011,11 +8011,11 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._voters {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
-    if !self.releasedPaths.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.releasedPaths, fieldNumber: 90)
+    if !self.allowedDiskPaths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.allowedDiskPaths, fieldNumber: 90)
     }
-    if !self.unreleasedPaths.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.unreleasedPaths, fieldNumber: 91)
+    if !self.disallowedDiskPaths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.disallowedDiskPaths, fieldNumber: 91)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8027,8 +8027,8 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.sharedPaths != rhs.sharedPaths {return false}
     if lhs.unsharedPaths != rhs.unsharedPaths {return false}
     if lhs.correctsTime != rhs.correctsTime {return false}
-    if lhs.releasedPaths != rhs.releasedPaths {return false}
-    if lhs.unreleasedPaths != rhs.unreleasedPaths {return false}
+    if lhs.allowedDiskPaths != rhs.allowedDiskPaths {return false}
+    if lhs.disallowedDiskPaths != rhs.disallowedDiskPaths {return false}
     if lhs._voters != rhs._voters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -8037,7 +8037,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Hello"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}boot\0\u{1}run\0\u{1}storage\0\u{3}format_version\0\u{3}agent_version\0\u{1}facts\0\u{2}\u{c}hardware\0\u{1}strays\0\u{1}addresses\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}boot\0\u{1}run\0\u{1}storage\0\u{3}format_version\0\u{3}agent_version\0\u{1}facts\0\u{2}\u{c}hardware\0\u{3}unmanaged_domains\0\u{1}addresses\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8054,7 +8054,7 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 7: try { try decoder.decodeSingularStringField(value: &self.agentVersion) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._facts) }()
       case 20: try { try decoder.decodeSingularMessageField(value: &self._hardware) }()
-      case 21: try { try decoder.decodeRepeatedMessageField(value: &self.strays) }()
+      case 21: try { try decoder.decodeRepeatedMessageField(value: &self.unmanagedDomains) }()
       case 22: try { try decoder.decodeSingularMessageField(value: &self._addresses) }()
       default: break
       }
@@ -8093,8 +8093,8 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try { if let v = self._hardware {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
     } }()
-    if !self.strays.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.strays, fieldNumber: 21)
+    if !self.unmanagedDomains.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.unmanagedDomains, fieldNumber: 21)
     }
     try { if let v = self._addresses {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
@@ -8112,15 +8112,15 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.agentVersion != rhs.agentVersion {return false}
     if lhs._facts != rhs._facts {return false}
     if lhs._hardware != rhs._hardware {return false}
-    if lhs.strays != rhs.strays {return false}
+    if lhs.unmanagedDomains != rhs.unmanagedDomains {return false}
     if lhs._addresses != rhs._addresses {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension WireStray: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".Stray"
+nonisolated extension WireUnmanagedDomain: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UnmanagedDomain"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}domain\0\u{1}epoch\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -8154,7 +8154,7 @@ nonisolated extension WireStray: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireStray, rhs: WireStray) -> Bool {
+  static func ==(lhs: WireUnmanagedDomain, rhs: WireUnmanagedDomain) -> Bool {
     if lhs.machine != rhs.machine {return false}
     if lhs.domain != rhs.domain {return false}
     if lhs._epoch != rhs._epoch {return false}
@@ -8163,9 +8163,9 @@ nonisolated extension WireStray: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
   }
 }
 
-nonisolated extension WireStrays: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".Strays"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}strays\0")
+nonisolated extension WireUnmanagedDomains: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UnmanagedDomains"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{3}unmanaged_domains\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8175,7 +8175,7 @@ nonisolated extension WireStrays: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
-      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.strays) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.unmanagedDomains) }()
       default: break
       }
     }
@@ -8188,16 +8188,16 @@ nonisolated extension WireStrays: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.session != 0 {
       try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
     }
-    if !self.strays.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.strays, fieldNumber: 3)
+    if !self.unmanagedDomains.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.unmanagedDomains, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireStrays, rhs: WireStrays) -> Bool {
+  static func ==(lhs: WireUnmanagedDomains, rhs: WireUnmanagedDomains) -> Bool {
     if lhs.server != rhs.server {return false}
     if lhs.session != rhs.session {return false}
-    if lhs.strays != rhs.strays {return false}
+    if lhs.unmanagedDomains != rhs.unmanagedDomains {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8240,7 +8240,7 @@ nonisolated extension WireReleased: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireSessionBlocked: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SessionBlocked"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}obstacle\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{3}blocked_reason\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8250,7 +8250,7 @@ nonisolated extension WireSessionBlocked: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.obstacle) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.blockedReason) }()
       default: break
       }
     }
@@ -8263,8 +8263,8 @@ nonisolated extension WireSessionBlocked: SwiftProtobuf.Message, SwiftProtobuf._
     if self.session != 0 {
       try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
     }
-    if !self.obstacle.isEmpty {
-      try visitor.visitSingularStringField(value: self.obstacle, fieldNumber: 3)
+    if !self.blockedReason.isEmpty {
+      try visitor.visitSingularStringField(value: self.blockedReason, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8272,7 +8272,7 @@ nonisolated extension WireSessionBlocked: SwiftProtobuf.Message, SwiftProtobuf._
   static func ==(lhs: WireSessionBlocked, rhs: WireSessionBlocked) -> Bool {
     if lhs.server != rhs.server {return false}
     if lhs.session != rhs.session {return false}
-    if lhs.obstacle != rhs.obstacle {return false}
+    if lhs.blockedReason != rhs.blockedReason {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9358,8 +9358,8 @@ nonisolated extension WireObserved: SwiftProtobuf.Message, SwiftProtobuf._Messag
   }
 }
 
-nonisolated extension WireImage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".Image"
+nonisolated extension WireSavedState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SavedState"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}root\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -9393,7 +9393,7 @@ nonisolated extension WireImage: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireImage, rhs: WireImage) -> Bool {
+  static func ==(lhs: WireSavedState, rhs: WireSavedState) -> Bool {
     if lhs.server != rhs.server {return false}
     if lhs.epoch != rhs.epoch {return false}
     if lhs._root != rhs._root {return false}
@@ -9402,8 +9402,8 @@ nonisolated extension WireImage: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
   }
 }
 
-nonisolated extension WireImageRemoved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".ImageRemoved"
+nonisolated extension WireSavedStateRemoved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SavedStateRemoved"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}server\0\u{1}session\0\u{1}epoch\0\u{1}failure\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -9445,7 +9445,7 @@ nonisolated extension WireImageRemoved: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireImageRemoved, rhs: WireImageRemoved) -> Bool {
+  static func ==(lhs: WireSavedStateRemoved, rhs: WireSavedStateRemoved) -> Bool {
     if lhs.machine != rhs.machine {return false}
     if lhs.server != rhs.server {return false}
     if lhs.session != rhs.session {return false}
@@ -9920,9 +9920,9 @@ nonisolated extension WireChangeRule: SwiftProtobuf.Message, SwiftProtobuf._Mess
   }
 }
 
-nonisolated extension WireEndManner: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".EndManner"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destroy\0\u{3}patience_nanoseconds\0")
+nonisolated extension WireShutdownMode: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ShutdownMode"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}destroy\0\u{3}timeout_nanoseconds\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9931,7 +9931,7 @@ nonisolated extension WireEndManner: SwiftProtobuf.Message, SwiftProtobuf._Messa
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBoolField(value: &self.destroy) }()
-      case 2: try { try decoder.decodeSingularInt64Field(value: &self._patienceNanoseconds) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._timeoutNanoseconds) }()
       default: break
       }
     }
@@ -9945,15 +9945,15 @@ nonisolated extension WireEndManner: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.destroy != false {
       try visitor.visitSingularBoolField(value: self.destroy, fieldNumber: 1)
     }
-    try { if let v = self._patienceNanoseconds {
+    try { if let v = self._timeoutNanoseconds {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireEndManner, rhs: WireEndManner) -> Bool {
+  static func ==(lhs: WireShutdownMode, rhs: WireShutdownMode) -> Bool {
     if lhs.destroy != rhs.destroy {return false}
-    if lhs._patienceNanoseconds != rhs._patienceNanoseconds {return false}
+    if lhs._timeoutNanoseconds != rhs._timeoutNanoseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10018,7 +10018,7 @@ nonisolated extension WireMachineRequest: SwiftProtobuf.Message, SwiftProtobuf._
         }
       }()
       case 3: try {
-        var v: WireEndManner?
+        var v: WireShutdownMode?
         var hadOneofValue = false
         if let current = self.request {
           hadOneofValue = true
@@ -10031,7 +10031,7 @@ nonisolated extension WireMachineRequest: SwiftProtobuf.Message, SwiftProtobuf._
         }
       }()
       case 4: try {
-        var v: WireEndManner?
+        var v: WireShutdownMode?
         var hadOneofValue = false
         if let current = self.request {
           hadOneofValue = true
@@ -11974,7 +11974,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{1}strays\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}image_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -12168,16 +12168,16 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
         }
       }()
       case 16: try {
-        var v: WireStrays?
+        var v: WireUnmanagedDomains?
         var hadOneofValue = false
         if let current = self.kind {
           hadOneofValue = true
-          if case .strays(let m) = current {v = m}
+          if case .unmanagedDomains(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .strays(v)
+          self.kind = .unmanagedDomains(v)
         }
       }()
       case 17: try {
@@ -12233,16 +12233,16 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
         }
       }()
       case 21: try {
-        var v: WireImageRemoved?
+        var v: WireSavedStateRemoved?
         var hadOneofValue = false
         if let current = self.kind {
           hadOneofValue = true
-          if case .imageRemoved(let m) = current {v = m}
+          if case .savedStateRemoved(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.kind = .imageRemoved(v)
+          self.kind = .savedStateRemoved(v)
         }
       }()
       case 22: try {
@@ -12527,8 +12527,8 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
       guard case .serverFacts(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     }()
-    case .strays?: try {
-      guard case .strays(let v)? = self.kind else { preconditionFailure() }
+    case .unmanagedDomains?: try {
+      guard case .unmanagedDomains(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
     }()
     case .reachability?: try {
@@ -12547,8 +12547,8 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
       guard case .leftoverGone(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
     }()
-    case .imageRemoved?: try {
-      guard case .imageRemoved(let v)? = self.kind else { preconditionFailure() }
+    case .savedStateRemoved?: try {
+      guard case .savedStateRemoved(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
     }()
     case .rotateAuthority?: try {
@@ -13428,8 +13428,8 @@ nonisolated extension WireHeartbeatAnswer: SwiftProtobuf.Message, SwiftProtobuf.
   }
 }
 
-nonisolated extension WireSnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
+nonisolated extension WireStateSnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".StateSnapshotPart"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{1}term\0\u{1}configuration\0\u{1}offset\0\u{3}total_size\0\u{1}data\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -13475,7 +13475,7 @@ nonisolated extension WireSnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireSnapshotPart, rhs: WireSnapshotPart) -> Bool {
+  static func ==(lhs: WireStateSnapshotPart, rhs: WireStateSnapshotPart) -> Bool {
     if lhs.index != rhs.index {return false}
     if lhs.term != rhs.term {return false}
     if lhs._configuration != rhs._configuration {return false}
@@ -13487,8 +13487,8 @@ nonisolated extension WireSnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 }
 
-nonisolated extension WireSnapshotAnswer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".SnapshotAnswer"
+nonisolated extension WireStateSnapshotAnswer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".StateSnapshotAnswer"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{1}received\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -13514,7 +13514,7 @@ nonisolated extension WireSnapshotAnswer: SwiftProtobuf.Message, SwiftProtobuf._
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireSnapshotAnswer, rhs: WireSnapshotAnswer) -> Bool {
+  static func ==(lhs: WireStateSnapshotAnswer, rhs: WireStateSnapshotAnswer) -> Bool {
     if lhs.index != rhs.index {return false}
     if lhs.received != rhs.received {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
@@ -13668,7 +13668,7 @@ nonisolated extension WireEntriesLost: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RaftMessage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}pre_vote_request\0\u{3}pre_vote_answer\0\u{3}vote_request\0\u{3}vote_answer\0\u{1}append\0\u{3}append_accepted\0\u{3}append_refused\0\u{1}heartbeat\0\u{3}heartbeat_answer\0\u{3}snapshot_part\0\u{3}snapshot_answer\0\u{3}timeout_now\0\u{3}read_index_request\0\u{3}read_index_answer\0\u{3}read_index_refused\0\u{4}\u{4}entries_lost\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}pre_vote_request\0\u{3}pre_vote_answer\0\u{3}vote_request\0\u{3}vote_answer\0\u{1}append\0\u{3}append_accepted\0\u{3}append_refused\0\u{1}heartbeat\0\u{3}heartbeat_answer\0\u{3}state_snapshot_part\0\u{3}state_snapshot_answer\0\u{3}timeout_now\0\u{3}read_index_request\0\u{3}read_index_answer\0\u{3}read_index_refused\0\u{4}\u{4}entries_lost\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13795,29 +13795,29 @@ nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
         }
       }()
       case 11: try {
-        var v: WireSnapshotPart?
+        var v: WireStateSnapshotPart?
         var hadOneofValue = false
         if let current = self.body {
           hadOneofValue = true
-          if case .snapshotPart(let m) = current {v = m}
+          if case .stateSnapshotPart(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .snapshotPart(v)
+          self.body = .stateSnapshotPart(v)
         }
       }()
       case 12: try {
-        var v: WireSnapshotAnswer?
+        var v: WireStateSnapshotAnswer?
         var hadOneofValue = false
         if let current = self.body {
           hadOneofValue = true
-          if case .snapshotAnswer(let m) = current {v = m}
+          if case .stateSnapshotAnswer(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .snapshotAnswer(v)
+          self.body = .stateSnapshotAnswer(v)
         }
       }()
       case 13: try {
@@ -13935,12 +13935,12 @@ nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .heartbeatAnswer(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     }()
-    case .snapshotPart?: try {
-      guard case .snapshotPart(let v)? = self.body else { preconditionFailure() }
+    case .stateSnapshotPart?: try {
+      guard case .stateSnapshotPart(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
     }()
-    case .snapshotAnswer?: try {
-      guard case .snapshotAnswer(let v)? = self.body else { preconditionFailure() }
+    case .stateSnapshotAnswer?: try {
+      guard case .stateSnapshotAnswer(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
     }()
     case .timeoutNow?: try {
@@ -15323,7 +15323,7 @@ nonisolated extension WireDeath: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{2}\u{10}strays\0\u{2}o\u{1}obstacle\0\u{1}death\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{4}\u{10}unmanaged_domains\0\u{4}o\u{1}blocked_reason\0\u{1}death\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -15340,8 +15340,8 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _isRemoved: Bool = false
     var _joinedAtMilliseconds: Int64 = 0
     var _changedAt: UInt64 = 0
-    var _strays: [WireStray] = []
-    var _obstacle: String? = nil
+    var _unmanagedDomains: [WireUnmanagedDomain] = []
+    var _blockedReason: String? = nil
     var _death: WireDeath? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -15367,8 +15367,8 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _isRemoved = source._isRemoved
       _joinedAtMilliseconds = source._joinedAtMilliseconds
       _changedAt = source._changedAt
-      _strays = source._strays
-      _obstacle = source._obstacle
+      _unmanagedDomains = source._unmanagedDomains
+      _blockedReason = source._blockedReason
       _death = source._death
     }
   }
@@ -15402,8 +15402,8 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._isRemoved) }()
         case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._joinedAtMilliseconds) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
-        case 30: try { try decoder.decodeRepeatedMessageField(value: &_storage._strays) }()
-        case 141: try { try decoder.decodeSingularStringField(value: &_storage._obstacle) }()
+        case 30: try { try decoder.decodeRepeatedMessageField(value: &_storage._unmanagedDomains) }()
+        case 141: try { try decoder.decodeSingularStringField(value: &_storage._blockedReason) }()
         case 142: try { try decoder.decodeSingularMessageField(value: &_storage._death) }()
         default: break
         }
@@ -15459,10 +15459,10 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if _storage._changedAt != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 14)
       }
-      if !_storage._strays.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._strays, fieldNumber: 30)
+      if !_storage._unmanagedDomains.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._unmanagedDomains, fieldNumber: 30)
       }
-      try { if let v = _storage._obstacle {
+      try { if let v = _storage._blockedReason {
         try visitor.visitSingularStringField(value: v, fieldNumber: 141)
       } }()
       try { if let v = _storage._death {
@@ -15491,8 +15491,8 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._isRemoved != rhs_storage._isRemoved {return false}
         if _storage._joinedAtMilliseconds != rhs_storage._joinedAtMilliseconds {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
-        if _storage._strays != rhs_storage._strays {return false}
-        if _storage._obstacle != rhs_storage._obstacle {return false}
+        if _storage._unmanagedDomains != rhs_storage._unmanagedDomains {return false}
+        if _storage._blockedReason != rhs_storage._blockedReason {return false}
         if _storage._death != rhs_storage._death {return false}
         return true
       }
@@ -15503,9 +15503,9 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 }
 
-nonisolated extension WireStopOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".StopOrder"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manner\0\u{1}image\0")
+nonisolated extension WirePendingStop: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PendingStop"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mode\0\u{3}saved_state\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15513,8 +15513,8 @@ nonisolated extension WireStopOrder: SwiftProtobuf.Message, SwiftProtobuf._Messa
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._manner) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._image) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._mode) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._savedState) }()
       default: break
       }
     }
@@ -15525,26 +15525,26 @@ nonisolated extension WireStopOrder: SwiftProtobuf.Message, SwiftProtobuf._Messa
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._manner {
+    try { if let v = self._mode {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    try { if let v = self._image {
+    try { if let v = self._savedState {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireStopOrder, rhs: WireStopOrder) -> Bool {
-    if lhs._manner != rhs._manner {return false}
-    if lhs._image != rhs._image {return false}
+  static func ==(lhs: WirePendingStop, rhs: WirePendingStop) -> Bool {
+    if lhs._mode != rhs._mode {return false}
+    if lhs._savedState != rhs._savedState {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension WireSuspendOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".SuspendOrder"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}image\0\u{3}is_whole\0")
+nonisolated extension WirePendingSuspend: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PendingSuspend"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}saved_state\0\u{3}is_whole\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -15552,7 +15552,7 @@ nonisolated extension WireSuspendOrder: SwiftProtobuf.Message, SwiftProtobuf._Me
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._image) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._savedState) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.isWhole) }()
       default: break
       }
@@ -15564,7 +15564,7 @@ nonisolated extension WireSuspendOrder: SwiftProtobuf.Message, SwiftProtobuf._Me
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._image {
+    try { if let v = self._savedState {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
     if self.isWhole != false {
@@ -15573,16 +15573,16 @@ nonisolated extension WireSuspendOrder: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireSuspendOrder, rhs: WireSuspendOrder) -> Bool {
-    if lhs._image != rhs._image {return false}
+  static func ==(lhs: WirePendingSuspend, rhs: WirePendingSuspend) -> Bool {
+    if lhs._savedState != rhs._savedState {return false}
     if lhs.isWhole != rhs.isWhole {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension WireMachineOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".MachineOrder"
+nonisolated extension WirePendingOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PendingOperation"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{3}is_waiting\0\u{1}start\0\u{1}stop\0\u{1}reboot\0\u{1}pause\0\u{1}unpause\0\u{1}suspend\0\u{1}migrate\0\u{1}resize\0\u{3}change_device\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -15602,7 +15602,7 @@ nonisolated extension WireMachineOrder: SwiftProtobuf.Message, SwiftProtobuf._Me
         }
       }()
       case 4: try {
-        var v: WireStopOrder?
+        var v: WirePendingStop?
         var hadOneofValue = false
         if let current = self.action {
           hadOneofValue = true
@@ -15615,7 +15615,7 @@ nonisolated extension WireMachineOrder: SwiftProtobuf.Message, SwiftProtobuf._Me
         }
       }()
       case 5: try {
-        var v: WireEndManner?
+        var v: WireShutdownMode?
         var hadOneofValue = false
         if let current = self.action {
           hadOneofValue = true
@@ -15644,7 +15644,7 @@ nonisolated extension WireMachineOrder: SwiftProtobuf.Message, SwiftProtobuf._Me
         }
       }()
       case 8: try {
-        var v: WireSuspendOrder?
+        var v: WirePendingSuspend?
         var hadOneofValue = false
         if let current = self.action {
           hadOneofValue = true
@@ -15748,7 +15748,7 @@ nonisolated extension WireMachineOrder: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireMachineOrder, rhs: WireMachineOrder) -> Bool {
+  static func ==(lhs: WirePendingOperation, rhs: WirePendingOperation) -> Bool {
     if lhs._task != rhs._task {return false}
     if lhs.isWaiting != rhs.isWaiting {return false}
     if lhs.action != rhs.action {return false}
@@ -15794,7 +15794,7 @@ nonisolated extension WireMachineSize: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachinePlacement"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{1}image\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0")
 
   fileprivate class _StorageClass {
     var _server: UInt64 = 0
@@ -15802,7 +15802,7 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
     var _session: UInt64 = 0
     var _isConfirmed: Bool = false
     var _domain: WireMachinePlacement.OneOf_Domain?
-    var _order: WireMachineOrder? = nil
+    var _order: WirePendingOperation? = nil
     var _formerSize: WireMachineSize? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -15860,16 +15860,16 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
           }
         }()
         case 7: try {
-          var v: WireImage?
+          var v: WireSavedState?
           var hadOneofValue = false
           if let current = _storage._domain {
             hadOneofValue = true
-            if case .image(let m) = current {v = m}
+            if case .savedState(let m) = current {v = m}
           }
           try decoder.decodeSingularMessageField(value: &v)
           if let v = v {
             if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._domain = .image(v)
+            _storage._domain = .savedState(v)
           }
         }()
         case 8: try {
@@ -15952,8 +15952,8 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
         guard case .restart(let v)? = _storage._domain else { preconditionFailure() }
         try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
       }()
-      case .image?: try {
-        guard case .image(let v)? = _storage._domain else { preconditionFailure() }
+      case .savedState?: try {
+        guard case .savedState(let v)? = _storage._domain else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
       }()
       case .migration?: try {
@@ -16009,9 +16009,9 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
   }
 }
 
-nonisolated extension WireDeletedImage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".DeletedImage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}image\0\u{1}task\0")
+nonisolated extension WireDeletedSavedState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".DeletedSavedState"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}saved_state\0\u{1}task\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16019,7 +16019,7 @@ nonisolated extension WireDeletedImage: SwiftProtobuf.Message, SwiftProtobuf._Me
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._image) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._savedState) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
       default: break
       }
@@ -16031,7 +16031,7 @@ nonisolated extension WireDeletedImage: SwiftProtobuf.Message, SwiftProtobuf._Me
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._image {
+    try { if let v = self._savedState {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
     if self.task != 0 {
@@ -16040,8 +16040,8 @@ nonisolated extension WireDeletedImage: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireDeletedImage, rhs: WireDeletedImage) -> Bool {
-    if lhs._image != rhs._image {return false}
+  static func ==(lhs: WireDeletedSavedState, rhs: WireDeletedSavedState) -> Bool {
+    if lhs._savedState != rhs._savedState {return false}
     if lhs.task != rhs.task {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -16050,7 +16050,7 @@ nonisolated extension WireDeletedImage: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireMachinePhase: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachinePhase"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stopped\0\u{1}failed\0\u{1}suspended\0\u{3}deleting_image\0\u{1}placed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stopped\0\u{1}failed\0\u{1}suspended\0\u{3}deleting_saved_state\0\u{1}placed\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -16075,7 +16075,7 @@ nonisolated extension WireMachinePhase: SwiftProtobuf.Message, SwiftProtobuf._Me
         }
       }()
       case 3: try {
-        var v: WireImage?
+        var v: WireSavedState?
         var hadOneofValue = false
         if let current = self.phase {
           hadOneofValue = true
@@ -16088,16 +16088,16 @@ nonisolated extension WireMachinePhase: SwiftProtobuf.Message, SwiftProtobuf._Me
         }
       }()
       case 4: try {
-        var v: WireDeletedImage?
+        var v: WireDeletedSavedState?
         var hadOneofValue = false
         if let current = self.phase {
           hadOneofValue = true
-          if case .deletingImage(let m) = current {v = m}
+          if case .deletingSavedState(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.phase = .deletingImage(v)
+          self.phase = .deletingSavedState(v)
         }
       }()
       case 5: try {
@@ -16136,8 +16136,8 @@ nonisolated extension WireMachinePhase: SwiftProtobuf.Message, SwiftProtobuf._Me
       guard case .suspended(let v)? = self.phase else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     }()
-    case .deletingImage?: try {
-      guard case .deletingImage(let v)? = self.phase else { preconditionFailure() }
+    case .deletingSavedState?: try {
+      guard case .deletingSavedState(let v)? = self.phase else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     }()
     case .placed?: try {
@@ -18119,9 +18119,9 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 }
 
-nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".PoolSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}digest\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}released_paths\0\u{4}\u{a}shared_paths\0\u{1}accounts\0\u{1}groups\0\u{c}\u{f}\u{1}")
+nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}digest\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{4}\u{a}shared_paths\0\u{1}accounts\0\u{1}groups\0\u{c}\u{f}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -18156,7 +18156,7 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _sharedPaths: [String] = []
     var _accounts: [WireAccountState] = []
     var _groups: [WireGroupState] = []
-    var _releasedPaths: [String] = []
+    var _allowedDiskPaths: [String] = []
     var _storage: WireStorageState? = nil
     var _lastAddress: UInt64 = 0
     var _chosenVoters: [UInt64] = []
@@ -18203,7 +18203,7 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
       _sharedPaths = source._sharedPaths
       _accounts = source._accounts
       _groups = source._groups
-      _releasedPaths = source._releasedPaths
+      _allowedDiskPaths = source._allowedDiskPaths
       _storage = source._storage
       _lastAddress = source._lastAddress
       _chosenVoters = source._chosenVoters
@@ -18259,7 +18259,7 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 45: try { try decoder.decodeSingularUInt64Field(value: &_storage._authorityWantedSince) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._storage) }()
         case 80: try { try decoder.decodeSingularUInt64Field(value: &_storage._tagEventsDroppedUpTo) }()
-        case 90: try { try decoder.decodeRepeatedStringField(value: &_storage._releasedPaths) }()
+        case 90: try { try decoder.decodeRepeatedStringField(value: &_storage._allowedDiskPaths) }()
         case 100: try { try decoder.decodeRepeatedStringField(value: &_storage._sharedPaths) }()
         case 101: try { try decoder.decodeRepeatedMessageField(value: &_storage._accounts) }()
         case 102: try { try decoder.decodeRepeatedMessageField(value: &_storage._groups) }()
@@ -18374,8 +18374,8 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._tagEventsDroppedUpTo != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._tagEventsDroppedUpTo, fieldNumber: 80)
       }
-      if !_storage._releasedPaths.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._releasedPaths, fieldNumber: 90)
+      if !_storage._allowedDiskPaths.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._allowedDiskPaths, fieldNumber: 90)
       }
       if !_storage._sharedPaths.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._sharedPaths, fieldNumber: 100)
@@ -18390,7 +18390,7 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WirePoolSnapshot, rhs: WirePoolSnapshot) -> Bool {
+  static func ==(lhs: WirePoolStateSnapshot, rhs: WirePoolStateSnapshot) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
@@ -18427,7 +18427,7 @@ nonisolated extension WirePoolSnapshot: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._sharedPaths != rhs_storage._sharedPaths {return false}
         if _storage._accounts != rhs_storage._accounts {return false}
         if _storage._groups != rhs_storage._groups {return false}
-        if _storage._releasedPaths != rhs_storage._releasedPaths {return false}
+        if _storage._allowedDiskPaths != rhs_storage._allowedDiskPaths {return false}
         if _storage._storage != rhs_storage._storage {return false}
         if _storage._lastAddress != rhs_storage._lastAddress {return false}
         if _storage._chosenVoters != rhs_storage._chosenVoters {return false}

@@ -21,12 +21,12 @@ package struct ReleasedStorage: Sendable {
             guard paths.compactMap(Self.resolved).contains(where: { StoragePath.isAt(target, orBelow: $0) }) else {
                 throw XenRefusal(
                     cause: "The disk \(path) is a symbolic link to a file that only administrators may attach.",
-                    cure: "Ask an administrator to attach the link's target directly.")
+                    remedy: "Ask an administrator to attach the link's target directly.")
             }
             guard Self.isFile(target) else {
                 throw XenRefusal(
                     cause: "The disk \(path) is not a regular file.",
-                    cure: "If the disk is a block device, ask an administrator to attach it by its path in /dev.")
+                    remedy: "If the disk is a block device, ask an administrator to attach it by its path in /dev.")
             }
         }
     }

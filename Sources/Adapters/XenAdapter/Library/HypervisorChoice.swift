@@ -39,7 +39,7 @@ package struct HypervisorRefusal: Error, Hashable, Sendable {
 
     /// The cause and the solution, one sentence each.
     package var message: String {
-        let cure = reason.cure.hasSuffix(".") ? String(reason.cure.dropLast()) : reason.cure
-        return "\(reason.cause) \(cure). For a test server without real virtual machines, use --hypervisor simulated."
+        let remedy = reason.remedy.hasSuffix(".") ? String(reason.remedy.dropLast()) : reason.remedy
+        return "\(reason.cause) \(remedy). For a test server without real virtual machines, use --hypervisor simulated."
     }
 }

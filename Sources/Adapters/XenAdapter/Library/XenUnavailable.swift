@@ -31,7 +31,7 @@ package enum XenUnavailable: Error, Hashable, Sendable {
     }
 
     /// The solution as a sentence.
-    package var cure: String {
+    package var remedy: String {
         switch self {
         case .noHypervisor: "Boot this server with Xen and run ovm in Domain-0, as root."
         case .functionMissing: "Reinstall Xen's libraries with `apt-get install --reinstall libxenmisc\(XenLibraryNames.release)`."
@@ -46,5 +46,5 @@ package enum XenUnavailable: Error, Hashable, Sendable {
     }
 
     /// The cause and the solution, one sentence each.
-    package var message: String { "\(cause) \(cure)" }
+    package var message: String { "\(cause) \(remedy)" }
 }

@@ -32,7 +32,7 @@ package struct BootPlan: Hashable, Sendable {
                 guard !settings.disks.isEmpty else {
                     throw XenRefusal(
                         cause: "A \(type.rawValue) machine needs a kernel.",
-                        cure: "Set `kernel`, or add a disk that has a kernel and a grub.cfg.")
+                        remedy: "Set `kernel`, or add a disk that has a kernel and a grub.cfg.")
                 }
                 use(isPVH ? .pvh : .pv64, &keys)
             }
@@ -61,10 +61,11 @@ package struct BootPlan: Hashable, Sendable {
         guard firmware == "pvgrub32" || firmware == "pvgrub64" else {
             throw XenRefusal(
                 cause: "A pv or pvh machine cannot use the firmware \"\(ForeignText.shown(firmware, longest: 80))\".",
-                cure: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\". Alternatively, remove `firmware` and set `kernel` or `bootloader`.")
+                remedy: "Set `firmware` to \"pvgrub64\" or \"pvgrub32\". Alternatively, remove `firmware` and set `kernel` or `bootloader`."
+            )
         }
         guard kernel == nil else {
-            throw XenRefusal(cause: "The configuration sets both `kernel` and `firmware`.", cure: "Remove one of them.")
+            throw XenRefusal(cause: "The configuration sets both `kernel` and `firmware`.", remedy: "Remove one of them.")
         }
         return firmware == "pvgrub32" ? .pv32 : .pv64
     }

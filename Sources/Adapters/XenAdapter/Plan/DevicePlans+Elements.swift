@@ -18,7 +18,7 @@ extension InterfacePlan {
     package init(element: String) throws(XenRefusal) {
         let read = try XenRefusal.reading(element) { (text) throws(DomainConfigurationError) in try DeviceElement.interface(text) }
         guard read.mac != nil else {
-            throw XenRefusal(cause: "The pool sent incomplete settings to the server.", cure: "Report this as a bug in ovm.")
+            throw XenRefusal(cause: "The pool sent incomplete settings to the server.", remedy: "Report this as a bug in ovm.")
         }
         var settings = DomainSettings(name: "device")
         settings.interfaces = [read]
@@ -34,16 +34,16 @@ extension XenRefusal {
     ) throws(XenRefusal) -> Device {
         // A C string ends at its first zero byte.
         guard !element.utf8.contains(0) else {
-            throw XenRefusal(cause: "The device's settings contain a NUL character.", cure: "Remove that character.")
+            throw XenRefusal(cause: "The device's settings contain a NUL character.", remedy: "Remove that character.")
         }
         do throws(DomainConfigurationError) { return try read(element) } catch {
-            throw XenRefusal(cause: error.cause, cure: error.cure)
+            throw XenRefusal(cause: error.cause, remedy: error.remedy)
         }
     }
 
     fileprivate static func configuration(of settings: DomainSettings) throws(XenRefusal) -> DomainConfiguration {
         do throws(DomainConfigurationError) { return try DomainConfigurationText.parse(settings.canonicalText(), file: "vm.cfg") } catch {
-            throw XenRefusal(cause: error.cause, cure: error.cure)
+            throw XenRefusal(cause: error.cause, remedy: error.remedy)
         }
     }
 }

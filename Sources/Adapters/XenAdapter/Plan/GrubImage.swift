@@ -14,6 +14,6 @@ package enum GrubImage: String, Hashable, Sendable, CaseIterable {
         guard let kernel, GrubImage(rawValue: kernel) != nil, !exists(kernel) else { return }
         throw XenRefusal(
             cause: "The virtual machine boots with GRUB, but the server lacks the file \(kernel).",
-            cure: "Run `apt-get install grub-xen-host` on the server.")
+            remedy: "Run `apt-get install grub-xen-host` on the server.")
     }
 }

@@ -29,7 +29,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         guard !specification.name.text.hasSuffix("--incoming") else {
             throw XenRefusal(
                 cause: "The machine's name ends in \"--incoming\", and Xen reserves such names for migrations.",
-                cure: "Give the virtual machine another name: `ovm vm rename \(specification.name) NAME`.")
+                remedy: "Give the virtual machine another name: `ovm vm rename \(specification.name) NAME`.")
         }
         let configuration: DomainConfiguration
         do throws(DomainConfigurationError) {
@@ -37,7 +37,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         } catch {
             throw XenRefusal(
                 cause: "The configuration has an error in line \(error.line), column \(error.column). \(error.cause)",
-                cure: error.cure)
+                remedy: error.remedy)
         }
         try self.init(
             configuration, name: specification.name.text, uuid: specification.uuid, requirements: specification.requirements)
@@ -116,7 +116,7 @@ package struct XenDomainPlan: Hashable, Sendable {
         for assignment in configuration.assignments where hasZeroByte(assignment.value) {
             throw XenRefusal(
                 cause: "The value of `\(assignment.key)` in line \(assignment.position.line) of the vm.cfg contains a zero byte.",
-                cure: "Remove the zero byte.")
+                remedy: "Remove the zero byte.")
         }
     }
 

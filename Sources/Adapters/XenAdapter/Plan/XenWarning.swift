@@ -25,13 +25,13 @@ package struct XenRefusal: Error, Hashable, Sendable {
     /// The cause as a sentence.
     package let cause: String
     /// The solution as a sentence.
-    package let cure: String
+    package let remedy: String
 
-    package init(cause: String, cure: String) {
+    package init(cause: String, remedy: String) {
         self.cause = cause
-        self.cure = cure
+        self.remedy = remedy
     }
 
     /// The cause and the solution, one sentence each.
-    package var message: String { "\(cause) \(cure)" }
+    package var message: String { "\(cause) \(remedy)" }
 }

@@ -22,7 +22,7 @@ private final class DomainWatch: Sendable {
     private let isOver = Mutex(false)
 
     /// The time between two checks whether somebody still listens.
-    private static let patienceMilliseconds: Int32 = 1_000
+    private static let timeoutMilliseconds: Int32 = 1_000
 
     init(_ library: XenLibrary, _ continuation: AsyncStream<Void>.Continuation) {
         self.library = library
@@ -41,7 +41,7 @@ private final class DomainWatch: Sendable {
             follow()
             // xenstored never restarts on a running Xen, so a broken connection is very rare. The agent polls in the meantime.
             continuation.yield()
-            usleep(UInt32(Self.patienceMilliseconds) * 1_000)
+            usleep(UInt32(Self.timeoutMilliseconds) * 1_000)
         }
         continuation.finish()
     }
@@ -55,7 +55,7 @@ private final class DomainWatch: Sendable {
         }
         var entry = pollfd(fd: library.store.xs_fileno(handle), events: Int16(POLLIN), revents: 0)
         while !isOver.withLock({ $0 }) {
-            let count = poll(&entry, 1, Self.patienceMilliseconds)
+            let count = poll(&entry, 1, Self.timeoutMilliseconds)
             if count < 0 && errno == EINTR { continue }
             guard count >= 0, entry.revents & Int16(POLLERR | POLLHUP | POLLNVAL) == 0 else { return }
             if count > 0 {

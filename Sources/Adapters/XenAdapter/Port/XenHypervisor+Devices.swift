@@ -102,13 +102,13 @@ extension XenHypervisor {
     }
 
     /// The time limit for a script that the agent started before its own restart.
-    private static let scriptPatience = Duration.seconds(5)
+    private static let scriptTimeout = Duration.seconds(5)
 
     /// Whether Xen's script has connected a device. If the script failed, or the agent was killed before it finished, the device never
     /// connects. The caller then removes the device and attaches it again.
     private func isConnected(_ backend: String) throws(XenFailure) -> Bool {
         let store = try XenStore(library)
-        let deadline = ContinuousClock.now + Self.scriptPatience
+        let deadline = ContinuousClock.now + Self.scriptTimeout
         while true {
             let status = store.bytes("\(backend)/hotplug-status", longest: 64) ?? []
             if !status.isEmpty { return status == Array("connected".utf8) }

@@ -46,12 +46,12 @@ extension XenHypervisor {
             virtualCPUs: amounts?.virtualCPUs ?? Int(clamping: info.vcpu_online), ownership: ownership)
     }
 
-    /// Returns the state of a domain. A guest counts as suspended if the agent suspended it for an image or a migration. Such a guest runs
-    /// again only when it is resumed. A guest that somebody else suspended shows as paused.
+    /// Returns the state of a domain. A guest counts as suspended if the agent suspended it for a saved state or a migration. Such a guest
+    /// runs again only when it is resumed. A guest that somebody else suspended shows as paused.
     private func state(of info: libxl_dominfo, _ store: XenStore) -> DomainState {
         let flags = XenDomainFlags(info)
         let isSuspended = flags.shutdownReason == 2 && !flags.isDying
-        let isOurDoing = isSuspended && (imagePath(of: info.domid, store) != nil || isSent(info.domid, store))
+        let isOurDoing = isSuspended && (savedStatePath(of: info.domid, store) != nil || isSent(info.domid, store))
         return isOurDoing ? .suspended : DomainState(flags)
     }
 

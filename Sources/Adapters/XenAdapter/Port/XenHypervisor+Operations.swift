@@ -13,7 +13,7 @@ extension XenHypervisor {
         case .createPaused(let specification): try create(specification, context)
         case .unpause(let domain):
             try requireWhole(domain, operation.words)
-            try consumeImage(of: domain, operation.words)
+            try consumeSavedState(of: domain, operation.words)
             try context.require(libxl.libxl_domain_unpause(context.handle, domain, nil), operation.words)
         case .pause(let domain): try context.require(libxl.libxl_domain_pause(context.handle, domain, nil), operation.words)
         case .shutdown(let domain):
@@ -21,19 +21,21 @@ extension XenHypervisor {
         case .reboot(let domain):
             try ask(libxl.libxl_domain_reboot(context.handle, domain, nil), domain, LIBXL_TRIGGER_RESET, operation.words, context)
         case .resize(let domain, let memory, let virtualCPUs): try resize(domain, memory, virtualCPUs, operation.words, context)
-        case .changeDevice(let domain, let change, let releasedPaths):
-            try changeDevice(domain, change, ReleasedStorage(releasedPaths), operation.words, context)
+        case .changeDevice(let domain, let change, let allowedDiskPaths):
+            try changeDevice(domain, change, ReleasedStorage(allowedDiskPaths), operation.words, context)
         case .destroy(let domain):
             try context.require(libxl.libxl_domain_destroy(context.handle, domain, nil), operation.words)
             if let uuid {
                 DisplaySocket(of: uuid).remove()
                 try XenStore(library).remove(OwnershipRecord.buildingPath(of: uuid))
             }
-        case .suspend(let domain, let image): try suspend(domain, to: image, operation.words, context)
+        case .suspend(let domain, let savedState): try suspend(domain, to: savedState, operation.words, context)
         case .unsuspend(let domain): try unsuspend(domain, operation.words, context)
-        case .removeImage(let image):
+        case .removeSavedState(let savedState):
             // The pool's event already names the failed action, so only the reason is reported.
-            do throws(FileFailure) { try ImageFile(image, own: imageFolder).remove() } catch { return .failed(cause: error.reason) }
+            do throws(FileFailure) { try SavedStateFile(savedState, own: savedStateFolder).remove() } catch {
+                return .failed(cause: error.reason)
+            }
         case .sendDomain, .receiveDomain: throw XenFailure(operation.words, reason: "The migration has no connection to the other server.")
         case .dumpCore(let domain): return .dumped(path: try dumpCore(of: domain, operation.words, context))
         }
@@ -97,7 +99,7 @@ extension XenHypervisor {
 extension XenHypervisor {
     /// Builds a domain and leaves it paused.
     ///
-    /// - Parameter stream: the memory of an incoming migration. It is nil for a domain that boots or resumes from an image.
+    /// - Parameter stream: the memory of an incoming migration. It is nil for a domain that boots or resumes from a saved state.
     func create(_ specification: DomainSpecification, from stream: Int32? = nil, _ context: XenContext) throws(XenFailure) {
         let what = DomainOperation.createPaused(specification).words
         let configuration: LibxlDomainConfiguration
@@ -106,14 +108,14 @@ extension XenHypervisor {
         do throws(XenRefusal) {
             plan = try XenDomainPlan(specification)
             plan.serveDisplay(at: socket.path)
-            try ReleasedStorage(specification.releasedPaths).check(plan.disks)
+            try ReleasedStorage(specification.allowedDiskPaths).check(plan.disks)
         } catch {
             throw XenFailure(what, reason: error.message)
         }
         try HotplugScript.serve(&plan.disks, what)
         do throws(XenRefusal) {
             // A guest that resumes or migrates has its kernel in its memory.
-            if stream == nil, specification.image == nil { try GrubImage.require(plan.boot.kernel) }
+            if stream == nil, specification.savedState == nil { try GrubImage.require(plan.boot.kernel) }
             let topology = plan.processors.hard == nil && plan.processors.soft == nil ? XenTopology(nodes: []) : try self.topology(context)
             configuration = try LibxlDomainConfiguration(
                 plan, ownership: specification.ownership, topology: topology, library: library)
@@ -135,8 +137,8 @@ extension XenHypervisor {
         // The domain stays paused. If this fails, libxl destroys the unfinished domain.
         if let stream {
             try restore(from: stream, configuration, &domain, what, context)
-        } else if let image = specification.image {
-            try restore(image, configuration, &domain, what, context)
+        } else if let savedState = specification.savedState {
+            try restore(savedState, configuration, &domain, what, context)
         } else {
             try context.require(library.libxl.libxl_domain_create_new(context.handle, configuration.pointer, &domain, nil, nil), what)
         }
@@ -145,8 +147,8 @@ extension XenHypervisor {
         try record.begin(DiskRecord.Domain(number: domain, uuid: specification.uuid, ownership: specification.ownership))
         for disk in plan.disks { try record.add(disk, to: domain) }
         try store.write("1", to: "/local/domain/\(domain)/\(OwnershipRecord.builtNode)")
-        // Until a migration is decided, the images of the machine may belong to the placement on the other server.
-        if stream == nil { _ = cleaners.submit { self.removeOutdatedImages(specification) } }
+        // Until a migration is decided, the saved states of the machine may belong to the placement on the other server.
+        if stream == nil { _ = cleaners.submit { self.removeOutdatedSavedStates(specification) } }
     }
 
     /// Checks that the device model can run restricted. libxl would fail too, but with an unclear message.
@@ -163,7 +165,7 @@ extension XenHypervisor {
         do throws(XenFailure) { return try context.topology() } catch {
             throw XenRefusal(
                 cause: "CPU pinning needs a list of the server's CPUs, but Xen did not return one. \(error.reason)",
-                cure: "Try again. If that fails, remove the pinning (`cpus` and `cpus_soft`) with `ovm vm edit`.")
+                remedy: "Try again. If that fails, remove the pinning (`cpus` and `cpus_soft`) with `ovm vm edit`.")
         }
     }
 
@@ -204,7 +206,7 @@ extension DomainOperation {
         case .unpause(let domain), .pause(let domain), .shutdown(let domain), .reboot(let domain), .destroy(let domain),
             .dumpCore(let domain), .suspend(let domain, _), .unsuspend(let domain), .sendDomain(let domain, _):
             domain
-        case .removeImage: nil
+        case .removeSavedState: nil
         case .resize(let domain, _, _), .changeDevice(let domain, _, _): domain
         }
     }

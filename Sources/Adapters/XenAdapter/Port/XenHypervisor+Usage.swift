@@ -6,10 +6,10 @@ import ServerEnvironment
 
 extension XenHypervisor {
     /// The timeout for reading resource usage. Prometheus allows a server 10 s for everything.
-    private static let usagePatience = Duration.seconds(2)
+    private static let usageTimeout = Duration.seconds(2)
 
     package func usage() async throws(HypervisorError) -> [DomainUsage] {
-        try await look("read the resource usage of domains", on: usageLookers, patience: Self.usagePatience) { context throws(XenFailure) in
+        try await look("read the resource usage of domains", on: usageLookers, timeout: Self.usageTimeout) { context throws(XenFailure) in
             try self.usage(context)
         }
     }

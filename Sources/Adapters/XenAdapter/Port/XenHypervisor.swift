@@ -24,10 +24,10 @@ package final class XenHypervisor: HypervisorPort {
     private let performers = CallThreads(most: 16, mostWaiting: 1_024)
     /// The threads that build domains. They open disks on storage that may hang, so no stop or pause waits for them.
     private let builders = CallThreads(most: 16, mostWaiting: 1_024)
-    /// The thread that deletes outdated images on all shared storage.
+    /// The thread that deletes outdated saved states on all shared storage.
     let cleaners = CallThreads(most: 1, mostWaiting: 1_024)
     /// The threads for memory dumps. A dump takes minutes, and its disk may hang, so nothing else waits for these threads. The same is true
-    /// for images.
+    /// for saved states.
     private let dumpers = CallThreads(most: 2, mostWaiting: 1_024)
     private let imagers = CallThreads(most: 4, mostWaiting: 1_024)
     /// The threads for migrations, which take minutes. There are enough threads for all migrations that the network allows at a time.
@@ -36,15 +36,15 @@ package final class XenHypervisor: HypervisorPort {
     let settlers = CallThreads(most: 16, mostWaiting: 1_024)
     /// The folder for memory dumps.
     let dumpFolder: String
-    /// The folder for images that are not on shared storage.
-    let imageFolder: String
+    /// The folder for saved states that are not on shared storage.
+    let savedStateFolder: String
     /// Whether unmanaged domains may be changed too. They would lose their power otherwise.
     let isServerGoingDown: Bool
 
     /// The timeout for queries.
-    static let patience = Duration.seconds(20)
+    static let timeout = Duration.seconds(20)
     /// The timeout for the file systems of the storage roots.
-    private static let storagePatience = Duration.seconds(5)
+    private static let storageTimeout = Duration.seconds(5)
     /// The interval at which a call that is still running is logged.
     static let slowness = Duration.seconds(30)
     /// The advice after a query has failed or is stuck in libxl.
@@ -55,14 +55,14 @@ package final class XenHypervisor: HypervisorPort {
     /// - Parameters:
     ///   - storageRoots: the folders with the disk images of virtual machines. libxl does not know them.
     ///   - dumpFolder: the folder for memory dumps of ended guests.
-    ///   - imageFolder: the folder for images of suspended guests that are not on shared storage.
+    ///   - savedStateFolder: the folder for saved states of suspended guests that are not on shared storage.
     ///   - isServerGoingDown: true only for `ovm agent stop-guests`, which also ends unmanaged domains.
     package init(
         storageRoots: [String] = StorageRootReading.standard, dumpFolder: String = CoreDumpFolder.standard,
-        imageFolder: String = ImageFile.standardFolder, isServerGoingDown: Bool = false, log: Logger = Logger(label: "ovm.xen")
+        savedStateFolder: String = SavedStateFile.standardFolder, isServerGoingDown: Bool = false, log: Logger = Logger(label: "ovm.xen")
     ) throws(XenUnavailable) {
         self.dumpFolder = dumpFolder
-        self.imageFolder = imageFolder
+        self.savedStateFolder = savedStateFolder
         self.isServerGoingDown = isServerGoingDown
         library = try XenPresence.open()
         self.storageRoots = storageRoots
@@ -86,7 +86,7 @@ package final class XenHypervisor: HypervisorPort {
         let former = memory.withLock { $0.storageRoots }
         do throws(CallEnd) {
             let roots = try await rootLookers.run(
-                patience: Self.storagePatience, slowness: Self.slowness,
+                timeout: Self.storageTimeout, slowness: Self.slowness,
                 onSlow: warn("check its storage folders (\(paths.joined(separator: ", ")))")
             ) { StorageRootReading.read(paths, former: former) + StorageDevices().read(below: paths) }
             memory.withLock {
@@ -127,8 +127,8 @@ package final class XenHypervisor: HypervisorPort {
         let threads =
             switch operation {
             case .dumpCore: dumpers
-            case .suspend, .removeImage: imagers
-            case .createPaused(let specification): specification.image == nil ? builders : imagers
+            case .suspend, .removeSavedState: imagers
+            case .createPaused(let specification): specification.savedState == nil ? builders : imagers
             default: performers
             }
         let result = await run(what, on: threads) { context throws(XenFailure) in try self.outcome(of: operation, context) }
@@ -156,7 +156,7 @@ package final class XenHypervisor: HypervisorPort {
         _ work: @escaping @Sendable (XenContext) throws(XenFailure) -> DomainOperationResult
     ) async -> DomainOperationResult {
         do throws(CallEnd) {
-            return try await threads.run(patience: nil, slowness: Self.slowness, onSlow: warn(what)) {
+            return try await threads.run(timeout: nil, slowness: Self.slowness, onSlow: warn(what)) {
                 do throws(XenFailure) {
                     return try work(XenContext(self.library))
                 } catch {
@@ -184,12 +184,12 @@ package final class XenHypervisor: HypervisorPort {
     ///
     /// - Parameter threads: nil means the threads for the agent's own queries.
     func look<Value: Sendable>(
-        _ what: String, on threads: CallThreads? = nil, patience: Duration = XenHypervisor.patience,
+        _ what: String, on threads: CallThreads? = nil, timeout: Duration = XenHypervisor.timeout,
         _ work: @escaping @Sendable (XenContext) throws(XenFailure) -> Value
     ) async throws(HypervisorError) -> Value {
         let result: Result<Value, XenFailure>
         do throws(CallEnd) {
-            result = try await (threads ?? lookers).run(patience: patience, slowness: Self.slowness, onSlow: warn(what)) {
+            result = try await (threads ?? lookers).run(timeout: timeout, slowness: Self.slowness, onSlow: warn(what)) {
                 do throws(XenFailure) { return .success(try work(XenContext(self.library))) } catch { return .failure(error) }
             }
         } catch {
@@ -240,7 +240,7 @@ extension DomainOperation {
         case .dumpCore: "write the core dump"
         case .suspend: "suspend the virtual machine"
         case .unsuspend: "resume the virtual machine"
-        case .removeImage(let image): "delete the memory image \(image.name)"
+        case .removeSavedState(let savedState): "delete the saved state \(savedState.name)"
         case .sendDomain: "send the virtual machine to the target server"
         case .receiveDomain(let specification, _): "receive the virtual machine \(specification.name) from the source server"
         }

@@ -14,11 +14,11 @@ package enum OwnershipRecord {
     static let builtNode = "ovm/built"
     /// The node with the path of the domain's memory dump.
     static let dumpNode = "ovm/dump"
-    /// The node with the path of an image. Either the domain was built from the image and has not run yet, or its memory is written to the
-    /// image.
-    static let imageNode = "ovm/image"
-    /// The node that marks a domain being sent to another server, or one whose suspend failed. It holds the epoch there, or that of the image.
-    /// It stays until the agent resumes the suspended guest or suspends it to an image.
+    /// The node with the path of a saved state. Either the domain was built from the saved state and has not run yet, or its memory is
+    /// written to the saved state.
+    static let savedStateNode = "ovm/image"
+    /// The node that marks a domain being sent to another server, or one whose suspend failed. It holds the epoch there, or that of the
+    /// saved state. It stays until the agent resumes the suspended guest or suspends it to a saved state.
     static let sendNode = "ovm/send"
     /// The folder with the owners of domains that are being built, by UUID. Xen has a domain slightly earlier than xenstore.
     private static let buildingFolder = "/tool/ovm/building"

@@ -56,7 +56,7 @@ extension LibxlDomainConfiguration {
             // xl only prints a message here and starts the domain with the wrong features. Such a domain may not run on other servers.
             throw XenRefusal(
                 cause: "Xen does not understand \"\(ForeignText.shown(line, longest: 80))\" in the setting `cpuid` of the vm.cfg.",
-                cure: "Correct the value. A valid example is \"host,tm=0\", and xl.cfg(5) describes the syntax.")
+                remedy: "Correct the value. A valid example is \"host,tm=0\", and xl.cfg(5) describes the syntax.")
         }
     }
 

@@ -23,7 +23,7 @@ extension DiskSpecificationReader {
         } else {
             throw refusal(
                 cause: "The disk format \(DisplayText.quoted(value)) is unknown.",
-                cure:
+                remedy:
                     "Use raw, qcow, qcow2, vhd or qed. Also check the order of the disk's fields: TARGET,FORMAT,VDEV,ACCESS."
             )
         }
@@ -45,7 +45,7 @@ extension DiskSpecificationReader {
         guard Self.isPlain(device), device.utf8.count <= ConfigurationLimits.virtualDeviceBytes else {
             throw refusal(
                 cause: "The virtual device \(DisplayText.quoted(device)) is not valid.",
-                cure: "Write a name such as xvda, hdc, sda1 or d0p1.")
+                remedy: "Write a name such as xvda, hdc, sda1 or d0p1.")
         }
         if !Self.looksLikeDevice(device) {
             note("The device name \(DisplayText.quoted(device)) is not standard. Write a name such as xvda, hdc, sda1 or d0p1.")
@@ -63,7 +63,7 @@ extension DiskSpecificationReader {
         default:
             throw refusal(
                 cause: "The device type \(DisplayText.quoted(value)) is unknown.",
-                cure: "Write devtype=cdrom for a CD drive, or omit `devtype` for a disk.")
+                remedy: "Write devtype=cdrom for a CD drive, or omit `devtype` for a disk.")
         }
     }
 
@@ -98,7 +98,7 @@ extension DiskSpecificationReader {
         default:
             throw refusal(
                 cause: "The access mode \(DisplayText.quoted(value)) is unknown.",
-                cure: "Use ro (read-only), rw (writable) or w! (shared).")
+                remedy: "Use ro (read-only), rw (writable) or w! (shared).")
         }
         if given.contains(.access) && disk.access != access { note("The disk parameter `access` is set twice. The last value is used.") }
         if !value.isEmpty { given.insert(.access) }
@@ -110,7 +110,7 @@ extension DiskSpecificationReader {
             if value.isEmpty { return }
             throw refusal(
                 cause: "The disk parameter `backendtype` cannot be \(DisplayText.quoted(value)).",
-                cure: "Write phy, qdisk, standalone or tap.")
+                remedy: "Write phy, qdisk, standalone or tap.")
         }
         if given.contains(.backendType) && disk.backendType != type { throw refuseSecond("backendtype", value) }
         given.insert(.backendType)
@@ -120,7 +120,7 @@ extension DiskSpecificationReader {
     mutating func setSpecification(_ value: Substring) throws(DomainConfigurationError) {
         guard value == "xen" || value == "virtio" else {
             if value.isEmpty { return }
-            throw refusal(cause: "The value of `specification` cannot be \(DisplayText.quoted(value)).", cure: "Write xen or virtio.")
+            throw refusal(cause: "The value of `specification` cannot be \(DisplayText.quoted(value)).", remedy: "Write xen or virtio.")
         }
         disk.specification = try once(.specification, disk.specification, value)
     }
@@ -137,7 +137,7 @@ extension DiskSpecificationReader {
 
     private func refuseSecond(_ what: String, _ value: Substring) -> DomainConfigurationError {
         refusal(
-            cause: "This disk entry sets the \(what) a second time, to \(DisplayText.quoted(value)).", cure: "Set the \(what) only once.")
+            cause: "This disk entry sets the \(what) a second time, to \(DisplayText.quoted(value)).", remedy: "Set the \(what) only once.")
     }
 
     private static func isPlain(_ device: Substring) -> Bool {

@@ -46,10 +46,10 @@ struct DiskSpecificationReader {
             guard Self.isName(entry.key[...]) else {
                 throw refusal(
                     cause: "\(DisplayText.quoted(entry.key)) is not the name of a disk parameter.",
-                    cure: "Use a name such as `vdev` or `access`.")
+                    remedy: "Use a name such as `vdev` or `access`.")
             }
             guard entry.key == "target" || entry.key == "uname" || !value.utf8.contains(UInt8(ascii: ",")) else {
-                throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", cure: "Write one value, without commas.")
+                throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", remedy: "Write one value, without commas.")
             }
             if entry.key == "target" || entry.key == "uname" {
                 try setTarget(entry.key == "uname" ? readPrefixes(value[...]) : value[...])
@@ -161,7 +161,7 @@ struct DiskSpecificationReader {
         } else {
             throw refusal(
                 cause: "The disk has an extra parameter, \(DisplayText.quoted(value)).",
-                cure: """
+                remedy: """
                     Write the disk as PATH,FORMAT,VDEV,ACCESS. \
                     If the path contains a comma, write format=FORMAT,vdev=VDEV,access=ACCESS,target=PATH.
                     """)
@@ -173,8 +173,8 @@ struct DiskSpecificationReader {
 
     mutating func note(_ message: String) { notes.append(message) }
 
-    func refusal(cause: String, cure: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
+    func refusal(cause: String, remedy: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, remedy: remedy)
     }
 }
 
@@ -196,7 +196,7 @@ extension DiskSpecificationReader {
             } else if !isIgnored, Self.isName(prefix), after.utf8.first == UInt8(ascii: "/") {
                 throw refusal(
                     cause: "The disk prefix \(DisplayText.quoted(prefix)) is unknown.",
-                    cure:
+                    remedy:
                         """
                         Write the disk as format=FORMAT,vdev=xvda,target=PATH. FORMAT is raw, qcow, qcow2, vhd or qed. If the disk image \
                         has another format, convert it first.
@@ -215,10 +215,10 @@ extension DiskSpecificationReader {
         guard !disk.virtualDevice.isEmpty else {
             throw refusal(
                 cause: "The disk has no virtual device name.",
-                cure: "Add a free device name, such as xvdb: write \"PATH,raw,xvdb\" or \"vdev=xvdb,target=PATH\".")
+                remedy: "Add a free device name, such as xvdb: write \"PATH,raw,xvdb\" or \"vdev=xvdb,target=PATH\".")
         }
         guard !disk.target.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
-            throw refusal(cause: "The disk's path contains a control character.", cure: "Remove that character.")
+            throw refusal(cause: "The disk's path contains a control character.", remedy: "Remove that character.")
         }
         if disk.target.isEmpty && !disk.isCDROM {
             let advice = "If that is right, write devtype=cdrom. Otherwise add target=PATH."

@@ -57,7 +57,7 @@ struct AssignmentEditor {
         guard !isSame else { return }
         throw DomainConfigurationError(
             file: file, at: .start, cause: "The edit was refused, because it would also change other settings.",
-            cure: "Report this as a bug in ovm.")
+            remedy: "Report this as a bug in ovm.")
     }
 }
 

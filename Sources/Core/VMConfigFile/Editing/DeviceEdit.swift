@@ -40,13 +40,13 @@ package struct DeviceEditRefusal: Error, Hashable, Sendable {
     package let kind: Kind
     /// The cause, as a sentence.
     package let cause: String
-    /// The cure, as a sentence.
-    package let cure: String
+    /// The remedy, as a sentence.
+    package let remedy: String
 
-    package init(kind: Kind, cause: String, cure: String) {
+    package init(kind: Kind, cause: String, remedy: String) {
         self.kind = kind
         self.cause = cause
-        self.cure = cure
+        self.remedy = remedy
     }
 }
 
@@ -100,13 +100,14 @@ extension DomainConfiguration {
             let devices = settings.disks.count > limit ? "disks" : "interfaces"
             throw DeviceEditRefusal(
                 kind: .malformed, cause: "The virtual machine already has the maximum of \(limit) \(devices).",
-                cure: "Detach one of them first.")
+                remedy: "Detach one of them first.")
         }
         let again: DomainConfiguration
         do throws(DomainConfigurationError) {
             again = try DomainConfigurationText.parse(text, file: "vm.cfg")
         } catch {
-            throw DeviceEditRefusal(kind: .malformed, cause: "This change would make the vm.cfg invalid. \(error.cause)", cure: error.cure)
+            throw DeviceEditRefusal(
+                kind: .malformed, cause: "This change would make the vm.cfg invalid. \(error.cause)", remedy: error.remedy)
         }
         // The first device of its kind adds a key to the order.
         var expected = settings
@@ -114,7 +115,7 @@ extension DomainConfiguration {
         guard again.settings == expected, again.canonicalText() == text else {
             throw DeviceEditRefusal(
                 kind: .malformed, cause: "The device's path or options contain characters that a vm.cfg cannot store.",
-                cure: "Remove quotes, commas and control characters from the values, then try again.")
+                remedy: "Remove quotes, commas and control characters from the values, then try again.")
         }
     }
 }
@@ -126,7 +127,7 @@ extension DomainSettings {
         guard !disks.contains(where: { $0.virtualDevice == disk.virtualDevice }) else {
             throw DeviceEditRefusal(
                 kind: .taken, cause: "Disk \(disk.virtualDevice) already exists.",
-                cure: "Choose another device name, or detach that disk first.")
+                remedy: "Choose another device name, or detach that disk first.")
         }
         disks.append(disk)
         return (disk.virtualDevice, disk.canonicalText(for: .pool))
@@ -149,7 +150,7 @@ extension DomainSettings {
         else {
             throw DeviceEditRefusal(
                 kind: .malformed, cause: "The path \(DisplayText.quoted(target)) of the ISO file is not valid.",
-                cure: "Enter a path that begins with a slash.")
+                remedy: "Enter a path that begins with a slash.")
         }
         disks[index].target = target
         disks[index].format = .raw
@@ -167,11 +168,11 @@ extension DomainSettings {
         if let given = added.mac, interfaces.contains(where: { $0.mac == given }) {
             throw DeviceEditRefusal(
                 kind: .taken, cause: "An interface with the MAC address \(given) already exists.",
-                cure: "Choose another MAC address, or omit the address.")
+                remedy: "Choose another MAC address, or omit the address.")
         }
         if let given = added.deviceID, interfaces.contains(where: { $0.deviceID == given }) {
             throw DeviceEditRefusal(
-                kind: .taken, cause: "An interface with `devid` \(given) already exists.", cure: "Choose another `devid`, or omit it.")
+                kind: .taken, cause: "An interface with `devid` \(given) already exists.", remedy: "Choose another `devid`, or omit it.")
         }
         let next = interfaces.compactMap(\.deviceID).max().map { $0 + 1 } ?? 0
         interfaces.append(added)
@@ -230,13 +231,13 @@ extension DomainSettings {
 
 extension DeviceEditRefusal {
     fileprivate init(_ error: DomainConfigurationError) {
-        self.init(kind: .malformed, cause: error.cause, cure: error.cure)
+        self.init(kind: .malformed, cause: error.cause, remedy: error.remedy)
     }
 
     fileprivate static func absent(_ what: String, _ name: String, among known: [String]) -> DeviceEditRefusal {
         let shown = known.prefix(16).joined(separator: ", ") + (known.count > 16 ? " and \(known.count - 16) more" : "")
         return DeviceEditRefusal(
             kind: .absent, cause: "The virtual machine has no \(what) \(DisplayText.quoted(name)).",
-            cure: known.isEmpty ? "It has no \(what)s at all." : "Choose one of these: \(shown).")
+            remedy: known.isEmpty ? "It has no \(what)s at all." : "Choose one of these: \(shown).")
     }
 }

@@ -34,10 +34,10 @@ struct InterfaceSpecificationReader {
             guard DiskSpecificationReader.isName(entry.key[...]) else {
                 throw refusal(
                     cause: "The parameter name \(DisplayText.quoted(entry.key)) is not valid for a network interface.",
-                    cure: "Use a name such as `bridge` or `mac`.")
+                    remedy: "Use a name such as `bridge` or `mac`.")
             }
             guard !value.utf8.contains(UInt8(ascii: ",")) else {
-                throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", cure: "Write one value, without commas.")
+                throw refusal(cause: "\(subject) cannot be \(DisplayText.quoted(value)).", remedy: "Write one value, without commas.")
             }
             try readNamed(entry.key, value)
         }
@@ -93,15 +93,15 @@ struct InterfaceSpecificationReader {
 
     private mutating func note(_ message: String) { notes.append(message) }
 
-    private func refusal(cause: String, cure: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
+    private func refusal(cause: String, remedy: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, remedy: remedy)
     }
 
     private mutating func mac(_ text: String) throws(DomainConfigurationError) -> MACAddress {
         guard let address = MACAddress(text) else {
             throw refusal(
                 cause: "The MAC address \(DisplayText.quoted(text)) is not valid.",
-                cure: "Write six hexadecimal bytes, such as 00:16:3e:00:00:01.")
+                remedy: "Write six hexadecimal bytes, such as 00:16:3e:00:00:01.")
         }
         if address.isMulticast {
             note("The MAC address \(address) is a multicast address. Choose an address that begins with 00:16:3e.")
@@ -112,7 +112,7 @@ struct InterfaceSpecificationReader {
     private mutating func kind(_ text: String) throws(DomainConfigurationError) -> InterfaceConfiguration.Kind {
         if let kind = InterfaceConfiguration.Kind(rawValue: text) { return kind }
         guard text == "netfront" else {
-            throw refusal(cause: "The interface type \(DisplayText.quoted(text)) is unknown.", cure: "Write type=ioemu or type=vif.")
+            throw refusal(cause: "The interface type \(DisplayText.quoted(text)) is unknown.", remedy: "Write type=ioemu or type=vif.")
         }
         return .paravirtualized
     }
@@ -125,14 +125,14 @@ struct InterfaceSpecificationReader {
         case .malformed:
             throw refusal(
                 cause: "The rate \(DisplayText.quoted(text)) is not valid.",
-                cure: "Write a rate such as 100Mb/s (bits) or 10MB/s (bytes).")
+                remedy: "Write a rate such as 100Mb/s (bits) or 10MB/s (bytes).")
         }
     }
 
     private func vlan(_ text: String) throws(DomainConfigurationError) -> String {
         guard case .integer(let number, _) = Numeral(text) else { return text }
         guard (1...4_094).contains(number) else {
-            throw refusal(cause: "The VLAN ID cannot be \(number).", cure: "Write a number from 1 to 4094.")
+            throw refusal(cause: "The VLAN ID cannot be \(number).", remedy: "Write a number from 1 to 4094.")
         }
         return String(number)
     }
@@ -141,7 +141,7 @@ struct InterfaceSpecificationReader {
         guard case .integer(let number, _) = Numeral(text), range.contains(number) else {
             throw refusal(
                 cause: "The interface parameter `\(key)` cannot be \(DisplayText.quoted(text)).",
-                cure: "Write a number from \(range.lowerBound) to \(range.upperBound).")
+                remedy: "Write a number from \(range.lowerBound) to \(range.upperBound).")
         }
         return number
     }

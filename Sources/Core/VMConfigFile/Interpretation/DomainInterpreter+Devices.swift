@@ -13,7 +13,7 @@ extension DomainInterpreter {
             guard devices.insert(reader.disk.virtualDevice).inserted else {
                 throw refusal(
                     at: element.position, cause: "Two disks use the virtual device \(DisplayText.quoted(reader.disk.virtualDevice)).",
-                    cure: "Give each disk its own virtual device.")
+                    remedy: "Give each disk its own virtual device.")
             }
             disks.append(reader.disk)
         }
@@ -53,13 +53,13 @@ extension DomainInterpreter {
         case .number, .numeral, .boolean, .nothing:
             throw refusal(
                 at: entry.value.position, cause: "The value of `\(key)` must be a list, not \(Self.shape(of: entry.value)).",
-                cure: "Write \(key) = [ '...', '...' ].")
+                remedy: "Write \(key) = [ '...', '...' ].")
         }
     }
 
     private func refuseElement(_ element: ConfigurationValue, of key: String, example: String) -> DomainConfigurationError {
         refusal(
             at: element.position, cause: "Each entry of `\(key)` must be a string, not \(Self.shape(of: element)).",
-            cure: "Write the entry as \(example).")
+            remedy: "Write the entry as \(example).")
     }
 }

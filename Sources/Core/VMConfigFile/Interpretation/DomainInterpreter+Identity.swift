@@ -2,19 +2,19 @@ extension DomainInterpreter {
     mutating func readName() throws(DomainConfigurationError) -> String {
         guard let entry = take("name") else {
             throw refusal(
-                at: end, cause: "The key `name` is missing.", cure: "Add a line such as name = \"web01\".")
+                at: end, cause: "The key `name` is missing.", remedy: "Add a line such as name = \"web01\".")
         }
-        let cure =
+        let remedy =
             """
             Use 1 to \(ConfigurationLimits.nameBytes) bytes, without slashes or control characters. The name must not begin or end with a \
             space.
             """
-        guard let name = try text("name") else { throw refusal(at: entry.value.position, cause: "The name is empty.", cure: cure) }
+        guard let name = try text("name") else { throw refusal(at: entry.value.position, cause: "The name is empty.", remedy: remedy) }
         let isOdd =
             name.value.unicodeScalars.contains { $0 == "/" || DisplayText.isUnprintable($0) }
             || name.value[...].trimmed.utf8.count != name.value.utf8.count || name.value == "." || name.value == ".."
         guard !isOdd, name.value.utf8.count <= ConfigurationLimits.nameBytes else {
-            throw refusal(at: name.position, cause: "The name \(DisplayText.quoted(name.value)) is not valid.", cure: cure)
+            throw refusal(at: name.position, cause: "The name \(DisplayText.quoted(name.value)) is not valid.", remedy: remedy)
         }
         if name.value.utf8.allSatisfy(TextScanner.isDigit) {
             warnings.add("The name \(name.value) is a number. xl will mistake it for a domain ID.", at: name.position)
@@ -30,7 +30,7 @@ extension DomainInterpreter {
         guard digits.count == 32, isHexadecimal, groups == [8, 4, 4, 4, 12] || groups == [32] else {
             throw refusal(
                 at: given.position, cause: "The UUID \(DisplayText.quoted(given.value)) is not valid.",
-                cure: "Write 32 hexadecimal digits as 8-4-4-4-12, or omit `uuid` to get a new UUID.")
+                remedy: "Write 32 hexadecimal digits as 8-4-4-4-12, or omit `uuid` to get a new UUID.")
         }
         let lowercase = String(decoding: digits, as: UTF8.self).lowercased()
         var result = ""
@@ -55,13 +55,13 @@ extension DomainInterpreter {
         if let builder, built == nil {
             throw refusal(
                 at: builder.position, cause: "The key `builder` does not accept \(DisplayText.quoted(builder.value)).",
-                cure: "Use the key `type` instead, and set it to \"pv\", \"pvh\" or \"hvm\".")
+                remedy: "Use the key `type` instead, and set it to \"pv\", \"pvh\" or \"hvm\".")
         }
         guard let type = try text("type") else { return built ?? .paravirtualized }
         guard let domainType = DomainType(rawValue: type.value) else {
             throw refusal(
                 at: type.position, cause: "The domain type \(DisplayText.quoted(type.value)) is unknown.",
-                cure: "Write type = \"pv\", \"pvh\" or \"hvm\"."
+                remedy: "Write type = \"pv\", \"pvh\" or \"hvm\"."
             )
         }
         if let builder, built != domainType {
@@ -115,6 +115,6 @@ extension DomainInterpreter {
         }
         throw refusal(
             at: entry.value.position, cause: "The value of `OVM_high_availability` cannot be \(Self.shown(entry.value)).",
-            cure: "Write True or False.")
+            remedy: "Write True or False.")
     }
 }

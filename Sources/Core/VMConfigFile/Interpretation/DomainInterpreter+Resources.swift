@@ -11,7 +11,7 @@ extension DomainInterpreter {
         if let memory, let maximum, maximum.value < memory.value {
             throw refusal(
                 at: maximum.position, cause: "The value of `maxmem` (\(maximum.value)) is less than `memory` (\(memory.value)).",
-                cure: "Raise `maxmem`, or omit it.")
+                remedy: "Raise `maxmem`, or omit it.")
         }
         if memory == nil && maximum == nil {
             warnings.add(
@@ -29,7 +29,7 @@ extension DomainInterpreter {
         if let maximum, maximum.value < start {
             throw refusal(
                 at: maximum.position, cause: "The value of `maxvcpus` (\(maximum.value)) is less than `vcpus` (\(start)).",
-                cure: "Raise `maxvcpus`, or omit it.")
+                remedy: "Raise `maxvcpus`, or omit it.")
         }
         if let highest = maximum ?? online, highest.value > ConfigurationLimits.hardwareVirtualCPUs, domainType != .paravirtualized {
             warnings.add(
@@ -51,7 +51,7 @@ extension DomainInterpreter {
             guard let action = DomainAction(rawValue: spelling) else {
                 throw refusal(
                     at: given.position, cause: "The key `\(event.key)` cannot be \(DisplayText.quoted(given.value)).",
-                    cure: "Write one of these: " + DomainAction.allCases.map(\.rawValue).joined(separator: ", ") + ".")
+                    remedy: "Write one of these: " + DomainAction.allCases.map(\.rawValue).joined(separator: ", ") + ".")
             }
             actions[event: event] = action
             if let deed = Self.deed(insteadOf: action), [.poweroff, .reboot, .crash].contains(event) {

@@ -80,7 +80,7 @@ extension DomainInterpreter {
         case .boolean, .nothing, .list, .dictionary:
             throw refusal(
                 at: entry.value.position, cause: "The key `\(key)` cannot be \(Self.shape(of: entry.value)).",
-                cure: "Write a string in quotes.")
+                remedy: "Write a string in quotes.")
         }
     }
 
@@ -95,15 +95,17 @@ extension DomainInterpreter {
         _ key: String, _ range: ClosedRange<Int>, unit: String
     ) throws(DomainConfigurationError) -> Located<Int>? {
         guard let entry = take(key) else { return nil }
-        let cure = "Write a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)."
+        let remedy = "Write a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)."
         let position = entry.value.position
         switch Self.numeral(of: entry.value) {
         case .integer(let number, let isOctal):
-            guard range.contains(number) else { throw refusal(at: position, cause: "The key `\(key)` cannot be \(number).", cure: cure) }
+            guard range.contains(number) else {
+                throw refusal(at: position, cause: "The key `\(key)` cannot be \(number).", remedy: remedy)
+            }
             if isOctal { warnings.add("The value of `\(key)` has a leading zero, so it is octal and means \(number).", at: position) }
             return Located(value: number, position: position)
         case .kept, .malformed:
-            throw refusal(at: position, cause: "The key `\(key)` cannot be \(Self.shown(entry.value)).", cure: cure)
+            throw refusal(at: position, cause: "The key `\(key)` cannot be \(Self.shown(entry.value)).", remedy: remedy)
         }
     }
 
@@ -137,7 +139,7 @@ extension DomainInterpreter {
         }
     }
 
-    func refusal(at position: SourcePosition, cause: String, cure: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
+    func refusal(at position: SourcePosition, cause: String, remedy: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, remedy: remedy)
     }
 }

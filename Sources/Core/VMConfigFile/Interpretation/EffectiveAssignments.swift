@@ -54,14 +54,14 @@ struct EffectiveAssignments {
             default:
                 throw DomainConfigurationError(
                     file: file, at: part.value.position, cause: "This value cannot be appended to `\(part.key)`.",
-                    cure: "Use += only between two lists or two strings.")
+                    remedy: "Use += only between two lists or two strings.")
             }
             guard elements.count <= ConfigurationLimits.listElements, text.utf8.count <= ConfigurationLimits.stringBytes else {
                 let cause =
                     elements.isEmpty
                     ? "This line makes the value of `\(part.key)` longer than \(ConfigurationLimits.stringBytes) bytes."
                     : "With this line, the list `\(part.key)` has more than \(ConfigurationLimits.listElements) entries."
-                throw DomainConfigurationError(file: file, at: part.position, cause: cause, cure: "Shorten it.")
+                throw DomainConfigurationError(file: file, at: part.position, cause: cause, remedy: "Shorten it.")
             }
         }
         if case .list = first.content { return ConfigurationValue(.list(elements), at: first.position) }

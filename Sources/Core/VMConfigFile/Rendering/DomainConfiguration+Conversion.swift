@@ -17,12 +17,12 @@ extension DomainConfiguration {
             again = try DomainConfigurationText.parse(text, file: file)
         } catch {
             throw DomainConfigurationError(
-                file: file, at: start, cause: "The file would be too large after the conversion.", cure: "Shorten the file.")
+                file: file, at: start, cause: "The file would be too large after the conversion.", remedy: "Shorten the file.")
         }
         guard reader == .xl || again.settings == settings else {
             throw DomainConfigurationError(
                 file: file, at: start, cause: "A bug in ovm prevents the conversion of this file.",
-                cure: "Report the bug, and include the file.")
+                remedy: "Report the bug, and include the file.")
         }
         let all = (warnings + losses(for: reader)).enumerated().sorted { left, right in
             (left.element.line, left.element.column, left.offset) < (right.element.line, right.element.column, right.offset)

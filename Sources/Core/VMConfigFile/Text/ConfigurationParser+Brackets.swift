@@ -32,7 +32,7 @@ extension ConfigurationParser {
                 hasComma = true
             } else if !scanner.isAt(end) {
                 try refuseUnclosed(openedAt: opening)
-                throw refuseAfterValue(cure: "Write a comma or a closing \"\(end)\" here.")
+                throw refuseAfterValue(remedy: "Write a comma or a closing \"\(end)\" here.")
             }
         }
     }
@@ -51,7 +51,7 @@ extension ConfigurationParser {
             scanner.skipBlanks(acrossLines: true)
             if !scanner.skip(",") && !scanner.isAt("}") {
                 try refuseUnclosed(openedAt: position)
-                throw refuseAfterValue(cure: "A comma or a closing \"}\" is expected.")
+                throw refuseAfterValue(remedy: "A comma or a closing \"}\" is expected.")
             }
         }
     }
@@ -63,12 +63,12 @@ extension ConfigurationParser {
         case .text(let text): name = text
         case .number(let number): name = String(number)
         case .numeral, .boolean, .nothing, .list, .dictionary:
-            throw refusal(at: key.position, cause: "The dictionary key is not a string.", cure: "Put the key in quotes.")
+            throw refusal(at: key.position, cause: "The dictionary key is not a string.", remedy: "Put the key in quotes.")
         }
         scanner.skipBlanks(acrossLines: true)
         guard scanner.skip(":") else {
             try refuseUnclosed(openedAt: opening)
-            throw refuseAfterValue(cure: "Inside { }, put a colon between a key and its value.")
+            throw refuseAfterValue(remedy: "Inside { }, put a colon between a key and its value.")
         }
         scanner.skipBlanks(acrossLines: true)
         try refuseUnclosed(openedAt: opening)
@@ -79,13 +79,13 @@ extension ConfigurationParser {
         guard count >= ConfigurationLimits.listElements else { return }
         throw refusal(
             at: scanner.position, cause: "The list has more than \(ConfigurationLimits.listElements) elements.",
-            cure: "Shorten it.")
+            remedy: "Shorten it.")
     }
 
     /// Refuses an unclosed bracket. The error names the position of the opening bracket, because the mistake is there and not at the end of
     /// the text.
     private func refuseUnclosed(openedAt opening: SourcePosition) throws(DomainConfigurationError) {
         guard scanner.current == nil else { return }
-        throw refusal(at: opening, cause: "The bracket is never closed.", cure: "Add the closing bracket after the last element.")
+        throw refusal(at: opening, cause: "The bracket is never closed.", remedy: "Add the closing bracket after the last element.")
     }
 }

@@ -82,6 +82,6 @@ extension ConfigurationParser {
     private func refuseEscape(at position: SourcePosition) -> DomainConfigurationError {
         refusal(
             at: position, cause: "A backslash is followed by an invalid character code.",
-            cure: "Write a valid code, such as \\x41 for the letter A. For a plain backslash, write two backslashes.")
+            remedy: "Write a valid code, such as \\x41 for the letter A. For a plain backslash, write two backslashes.")
     }
 }

@@ -1,17 +1,17 @@
 extension ConfigurationParser {
-    func refusal(at position: SourcePosition, cause: String, cure: String) -> DomainConfigurationError {
-        DomainConfigurationError(file: file, at: position, cause: cause, cure: cure)
+    func refusal(at position: SourcePosition, cause: String, remedy: String) -> DomainConfigurationError {
+        DomainConfigurationError(file: file, at: position, cause: cause, remedy: remedy)
     }
 
     /// Refuses the text at the scanner's position, which the grammar does not allow there.
-    func refuseUnexpected(cure: String) -> DomainConfigurationError {
+    func refuseUnexpected(remedy: String) -> DomainConfigurationError {
         let cause: String
         switch scanner.current {
         case nil: cause = "The file ends too early."
         case UInt8(ascii: "\n"): cause = "The line ends too early."
         default: cause = "The character \(DisplayText.quoted(characterHere())) is not allowed here."
         }
-        return refusal(at: scanner.position, cause: cause, cure: cure)
+        return refusal(at: scanner.position, cause: cause, remedy: remedy)
     }
 
     private func characterHere() -> String {
@@ -33,39 +33,39 @@ extension ConfigurationParser {
         if scanner.isAt("[") { return refuse(code: "the expression \(shown)[...]", at: position) }
         if name.contains(".") {
             guard isValue else { return refuse(code: "the expression \(shown)", at: position) }
-            return refusal(at: position, cause: "The value \(shown) is not in quotes.", cure: "If it is text, put quotes around it.")
+            return refusal(at: position, cause: "The value \(shown) is not in quotes.", remedy: "If it is text, put quotes around it.")
         }
         if name == "lambda" || name == "not" {
             return refuse(code: "the Python keyword `\(shown)`", at: position)
         }
-        return refusal(at: position, cause: "The word \(shown) is not in quotes.", cure: "Put quotes around it.")
+        return refusal(at: position, cause: "The word \(shown) is not in quotes.", remedy: "Put quotes around it.")
     }
 
-    static let literalCure = "The value must be a number, a list or a quoted string."
-    private static let statementCure = "Write only lines of the form KEY = value."
+    static let literalRemedy = "The value must be a number, a list or a quoted string."
+    private static let statementRemedy = "Write only lines of the form KEY = value."
 
     private func refuse(
-        code: String, at position: SourcePosition, cure: String = ConfigurationParser.literalCure
+        code: String, at position: SourcePosition, remedy: String = ConfigurationParser.literalRemedy
     ) -> DomainConfigurationError {
-        refusal(at: position, cause: "A vm.cfg cannot contain code, such as \(code).", cure: cure)
+        refusal(at: position, cause: "A vm.cfg cannot contain code, such as \(code).", remedy: remedy)
     }
 
     /// Refuses a statement that assigns nothing.
     func refuseStatement(startingWith word: String, at start: TextScanner) -> DomainConfigurationError {
         let shown = String(word.prefix(ConfigurationLimits.quotedScalars))
         if Self.statementWords.contains(word) && !scanner.isAt("=") && !scanner.isAt("+") {
-            return refuse(code: "the Python statement `\(shown)`", at: start.position, cure: Self.statementCure)
+            return refuse(code: "the Python statement `\(shown)`", at: start.position, remedy: Self.statementRemedy)
         }
         switch scanner.current {
         case UInt8(ascii: "("), UInt8(ascii: "."), UInt8(ascii: "["):
             var code = self
             code.scanner = start
             let refused = code.refuseCode(isValue: false)
-            return refusal(at: start.position, cause: refused.cause, cure: Self.statementCure)
+            return refusal(at: start.position, cause: refused.cause, remedy: Self.statementRemedy)
         case UInt8(ascii: "="):
-            return refusal(at: scanner.position, cause: "The key `\(shown)` is followed by \"==\".", cure: "Write only one \"=\".")
+            return refusal(at: scanner.position, cause: "The key `\(shown)` is followed by \"==\".", remedy: "Write only one \"=\".")
         default:
-            return refusal(at: scanner.position, cause: "The \"=\" after the key `\(shown)` is missing.", cure: "Write KEY = value.")
+            return refusal(at: scanner.position, cause: "The \"=\" after the key `\(shown)` is missing.", remedy: "Write KEY = value.")
         }
     }
 
@@ -75,19 +75,19 @@ extension ConfigurationParser {
     ]
 
     /// Refuses the text after a complete value: an operator of an expression, or a typing mistake.
-    func refuseAfterValue(cure: String) -> DomainConfigurationError {
-        guard let byte = scanner.current else { return refuseUnexpected(cure: cure) }
+    func refuseAfterValue(remedy: String) -> DomainConfigurationError {
+        guard let byte = scanner.current else { return refuseUnexpected(remedy: remedy) }
         if Self.operators.contains(byte) {
             return refuse(code: "the operator \(DisplayText.quoted(characterHere()))", at: scanner.position)
         }
-        guard TextScanner.isWordStart(byte) else { return refuseUnexpected(cure: cure) }
+        guard TextScanner.isWordStart(byte) else { return refuseUnexpected(remedy: remedy) }
         var copy = scanner
         let word = copy.take(while: TextScanner.isWordPart)
         let shown = String(word.prefix(ConfigurationLimits.quotedScalars))
         if ["if", "for", "and", "or", "in", "is", "not"].contains(word) {
             return refuse(code: "the Python keyword `\(shown)`", at: scanner.position)
         }
-        return refusal(at: scanner.position, cause: "The word \"\(shown)\" is unexpected here.", cure: cure)
+        return refusal(at: scanner.position, cause: "The word \"\(shown)\" is unexpected here.", remedy: remedy)
     }
 
     private static let operators = Set("+-*/%.([<>&|^@?!~".utf8)

@@ -38,7 +38,7 @@ extension ConfigurationParser {
         guard let text = String(validating: bytes, as: UTF8.self) else {
             throw refusal(
                 at: position, cause: "The escape sequences in this string do not form valid UTF-8.",
-                cure: "Write the characters directly, or as \\uHHHH.")
+                remedy: "Write the characters directly, or as \\uHHHH.")
         }
         return ConfigurationValue(.text(text), at: position)
     }
@@ -73,14 +73,14 @@ extension ConfigurationParser {
                 scanner.advance()
             }
         }
-        throw refusal(at: position, cause: "The string has no closing quote.", cure: "Add the quote on the same line.")
+        throw refusal(at: position, cause: "The string has no closing quote.", remedy: "Add the quote on the same line.")
     }
 
     private func refuseContent(of byte: UInt8, startedAt position: SourcePosition) -> DomainConfigurationError {
         if byte == 0 {
-            return refusal(at: scanner.position, cause: "The string contains a zero byte.", cure: "Remove that byte.")
+            return refusal(at: scanner.position, cause: "The string contains a zero byte.", remedy: "Remove that byte.")
         }
         return refusal(
-            at: position, cause: "A quoted value is longer than \(ConfigurationLimits.stringBytes) bytes.", cure: "Shorten that value.")
+            at: position, cause: "A quoted value is longer than \(ConfigurationLimits.stringBytes) bytes.", remedy: "Shorten that value.")
     }
 }

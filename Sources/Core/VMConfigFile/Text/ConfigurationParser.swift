@@ -21,7 +21,7 @@ struct ConfigurationParser {
             guard assignments.count < ConfigurationLimits.assignments else {
                 throw refusal(
                     at: scanner.position, cause: "The file has more than \(ConfigurationLimits.assignments) settings.",
-                    cure: "Check that it defines only one virtual machine and does not repeat keys.")
+                    remedy: "Check that it defines only one virtual machine and does not repeat keys.")
             }
             assignments.append(try parseAssignment())
         }
@@ -30,12 +30,12 @@ struct ConfigurationParser {
     private mutating func parseAssignment() throws(DomainConfigurationError) -> ConfigurationAssignment {
         let start = scanner
         guard let first = scanner.current, TextScanner.isWordStart(first) else {
-            throw refuseUnexpected(cure: "Write KEY = value. A key can have letters, digits and underscores.")
+            throw refuseUnexpected(remedy: "Write KEY = value. A key can have letters, digits and underscores.")
         }
         let key = scanner.take(while: TextScanner.isWordPart)
         guard key.utf8.count <= ConfigurationLimits.nameBytes else {
             throw refusal(
-                at: start.position, cause: "The key is longer than \(ConfigurationLimits.nameBytes) characters.", cure: "Shorten it.")
+                at: start.position, cause: "The key is longer than \(ConfigurationLimits.nameBytes) characters.", remedy: "Shorten it.")
         }
         scanner.skipBlanks(acrossLines: false)
         let operation: ConfigurationAssignment.Operation
@@ -60,7 +60,7 @@ struct ConfigurationParser {
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else { return }
         if scanner.skip(";") { return }
         throw refuseAfterValue(
-            cure: """
+            remedy: """
                 If a second setting begins here, move it to its own line. If the value is a number, write digits only, such as `memory = \
                 2048` for 2 GiB.
                 """)
@@ -74,7 +74,7 @@ struct ConfigurationParser {
     mutating func parseValue(depth: Int, isBracketed: Bool) throws(DomainConfigurationError) -> ConfigurationValue {
         let position = scanner.position
         guard let byte = scanner.current, byte != UInt8(ascii: "\n") else {
-            throw refuseUnexpected(cure: "Add the missing value: a number, a list or a quoted string.")
+            throw refuseUnexpected(remedy: "Add the missing value: a number, a list or a quoted string.")
         }
         if stringPrefixLength() != nil { return try parseStrings(isBracketed: isBracketed) }
         switch byte {
@@ -82,14 +82,14 @@ struct ConfigurationParser {
             guard depth < ConfigurationLimits.nestingDepth else {
                 throw refusal(
                     at: position, cause: "The brackets are nested more than \(ConfigurationLimits.nestingDepth) levels deep.",
-                    cure: "Use fewer nested lists.")
+                    remedy: "Use fewer nested lists.")
             }
             if byte == UInt8(ascii: "[") { return try parseList(depth: depth + 1) }
             return byte == UInt8(ascii: "{") ? try parseDictionary(depth: depth + 1) : try parseParentheses(depth: depth + 1)
         case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "+"): return try parseNumber()
         default:
             guard TextScanner.isWordStart(byte) else {
-                throw refuseUnexpected(cure: Self.literalCure)
+                throw refuseUnexpected(remedy: Self.literalRemedy)
             }
             return try parseWord()
         }
@@ -121,7 +121,7 @@ struct ConfigurationParser {
         let literal = String(decoding: scanner.bytes[start..<scanner.index], as: UTF8.self)
         guard literal.utf8.count <= ConfigurationLimits.nameBytes else {
             throw refusal(
-                at: position, cause: "The number is longer than \(ConfigurationLimits.nameBytes) characters.", cure: "Shorten it.")
+                at: position, cause: "The number is longer than \(ConfigurationLimits.nameBytes) characters.", remedy: "Shorten it.")
         }
         switch Numeral(literal) {
         case .integer(let value, let isOctal):
@@ -136,7 +136,7 @@ struct ConfigurationParser {
             let hasUnit = ["k", "m", "g", "t"].contains { [$0, "\($0)b", "\($0)ib"].contains(unit) }
             throw refusal(
                 at: position, cause: "The value \(DisplayText.quoted(literal)) is not a valid number.",
-                cure: hasUnit
+                remedy: hasUnit
                     ? "Write the number without a unit. Memory is in MiB, such as 4096."
                     : "If the value is text, put it in quotes. If it is a number, write only digits, without leading zeros.")
         }

@@ -9,18 +9,18 @@ package struct DomainConfigurationError: Error, Hashable, Sendable {
     /// The mistake, as a whole sentence.
     package let cause: String
     /// How to fix the mistake, in whole sentences.
-    package let cure: String
+    package let remedy: String
 
-    package init(file: String, at position: SourcePosition, cause: String, cure: String) {
+    package init(file: String, at position: SourcePosition, cause: String, remedy: String) {
         self.file = file
         self.line = position.line
         self.column = position.column
         self.cause = cause
-        self.cure = cure
+        self.remedy = remedy
     }
 
-    /// `FILE:LINE:COLUMN: `, then the cause and the cure.
+    /// `FILE:LINE:COLUMN: `, then the cause and the remedy.
     package var message: String {
-        "\(DisplayText.printable(file)):\(line):\(column): \(cause) \(cure)"
+        "\(DisplayText.printable(file)):\(line):\(column): \(cause) \(remedy)"
     }
 }

@@ -27,8 +27,8 @@ extension AgentConfiguration {
 
     /// The addresses that the agent announces. Nil if it listens on all of its addresses, because nobody can connect to such an address.
     var announcedAddresses: ServerAddresses? {
-        [peerAddress, queryAddress].contains { NetworkAddress($0)?.isWildcard ?? true }
-            ? nil : ServerAddresses(peer: peerAddress, query: queryAddress)
+        [peerAddress, apiAddress].contains { NetworkAddress($0)?.isWildcard ?? true }
+            ? nil : ServerAddresses(peer: peerAddress, query: apiAddress)
     }
 
     /// The servers that the agent connects to at first. The names and keys were checked when agent.json was read.

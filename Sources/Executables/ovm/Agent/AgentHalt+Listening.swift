@@ -8,15 +8,15 @@ extension AgentHalt {
     ///
     /// - Parameter setting: the address's key in agent.json.
     static func notListening(on address: NetworkAddress, setting: String, _ error: any Error) -> AgentHalt {
-        let obstacle: ListeningObstacle =
+        let blockedReason: ListeningBlockedReason =
             switch error {
-            case let error as IOError: ListeningObstacle(code: error.errnoCode)
+            case let error as IOError: ListeningBlockedReason(code: error.errnoCode)
             case let error as SocketAddressError: .unknownHost(reason: "\(error)")
             default: .refused(reason: "\(error)")
             }
         return AgentHalt(
             message: """
-                The agent cannot listen on \(address), because \(obstacle.cause). \(obstacle.cure), or change `\(setting)` in agent.json. \
+                The agent cannot listen on \(address), because \(blockedReason.cause). \(blockedReason.remedy), or change `\(setting)` in agent.json. \
                 Then restart the agent.
                 """)
     }

@@ -77,7 +77,7 @@ struct AgentProcess {
 
     private func read(_ storage: SQLitePoolStorage, _ configuration: AgentConfiguration) throws -> StoredPool {
         var stored = StoredPool(
-            decoder: WireSnapshotCoding(), entriesInMemory: configuration.agentSettings.raft.entriesInMemory)
+            decoder: WireStateSnapshotCoding(), entriesInMemory: configuration.agentSettings.raft.entriesInMemory)
         try storage.load(into: &stored)
         return stored
     }
@@ -113,8 +113,8 @@ struct AgentProcess {
             throw AgentHalt.notListening(on: peer, setting: "peerAddress", error)
         }
         let history = UsageHistory(folder: "\(directory.path)/usage", pool: try UniqueIdentifier.required(configuration.pool))
-        let query = try NetworkAddress.required(configuration.queryAddress)
-        let archive = PoolReplay(past: storage, decoder: WireSnapshotCoding())
+        let query = try NetworkAddress.required(configuration.apiAddress)
+        let archive = PoolReplay(past: storage, decoder: WireStateSnapshotCoding())
         let server = APIListener(
             configuration: APIListenerConfiguration(
                 host: query.host, port: query.port, tls: certificates.query, issuer: certificates.issuer,
@@ -179,7 +179,7 @@ struct AgentProcess {
                 do {
                     try await server.run()
                 } catch {
-                    throw AgentHalt.notListening(on: query, setting: "queryAddress", error)
+                    throw AgentHalt.notListening(on: query, setting: "apiAddress", error)
                 }
                 if !Task.isCancelled { throw AgentHalt.queryPortEnded(query) }
             }
@@ -242,12 +242,12 @@ struct AgentProcess {
         // The first facts have the repositories already. Otherwise the storage tasks of this server would wait for the next ones.
         let facts = try await hypervisor.facts(seeing: stored.repositoryPlaces, through: volumes)
         let core = try Agent(
-            identity: identity, settings: configuration.agentSettings, stored: stored, decoder: WireSnapshotCoding(),
+            identity: identity, settings: configuration.agentSettings, stored: stored, decoder: WireStateSnapshotCoding(),
             encode: { WireEntryCoding().encode($0) }, initialPeers: configuration.peerDescriptions, facts: facts,
             restorer: await hypervisor.domainRestorer(), seed: identity.run.low, now: clock.now())
         let ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: network, transfers: network, clock: clock,
-            snapshots: WireSnapshotCoding(), authority: renewal, volumes: volumes, checks: checks)
+            stateSnapshots: WireStateSnapshotCoding(), authority: renewal, volumes: volumes, checks: checks)
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, log: log)
     }
 }

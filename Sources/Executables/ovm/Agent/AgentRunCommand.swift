@@ -37,7 +37,7 @@ struct AgentRunCommand: AsyncParsableCommand {
     private func findPages() throws -> (any PageSource)? {
         guard let pages else { return PackedPages() }
         guard let folder = PageFolder(pages) else {
-            throw ValidationError("The folder \(pages) has no index.html. Set --pages to the folder `Sources/Pages` in ovm's source tree.")
+            throw ValidationError("The folder \(pages) has no index.html. Set --pages to the folder `Sources/WebUI` in ovm's source tree.")
         }
         return folder
     }

@@ -56,15 +56,15 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
                 authority: try files.read(pool: former.pool), in: files, certificateFile: directory.serverCertificate,
                 keyFile: directory.serverKey)
             let now = CertificateTime(secondsSinceEpoch: SystemClock().now().wall.milliseconds / 1_000)
-            try credential.renew(at: now, names: [try NetworkAddress.required(changed.queryAddress).host, "localhost"])
+            try credential.renew(at: now, names: [try NetworkAddress.required(changed.apiAddress).host, "localhost"])
             // Root's commands on this server find the pool by this file.
             var file = try PoolFile(path: directory.poolFile)
             for index in file.servers.indices where file.servers[index].name == changed.name {
-                (file.servers[index].query, file.servers[index].pooled) = (changed.queryAddress, nil)
+                (file.servers[index].query, file.servers[index].pooled) = (changed.apiAddress, nil)
             }
             try file.write(to: directory.poolFile)
             try changed.write(to: directory)
-            print("Server \(changed.name) now has the addresses \(changed.peerAddress) and \(changed.queryAddress).")
+            print("Server \(changed.name) now has the addresses \(changed.peerAddress) and \(changed.apiAddress).")
             print("Start its agent: `systemctl start ovm-agent`.")
         } catch {
             throw Refusal.exit(with: error)
@@ -73,7 +73,7 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
 
     private func changed(_ former: AgentConfiguration, among servers: [Server]) throws -> AgentConfiguration {
         let names = servers.map(\.name.text)
-        let (oldPeer, oldQuery) = (try NetworkAddress.required(former.peerAddress), try NetworkAddress.required(former.queryAddress))
+        let (oldPeer, oldQuery) = (try NetworkAddress.required(former.peerAddress), try NetworkAddress.required(former.apiAddress))
         let newPeer = try address.map { try Self.address($0, port: oldPeer.port) } ?? oldPeer
         let queryHost = oldQuery.host == oldPeer.host ? newPeer.host : oldQuery.host
         let newQuery = try Self.address(query ?? queryHost, port: oldQuery.port)
@@ -81,11 +81,12 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
             throw AgentHalt(message: "Both ports would have the address \(newPeer). Choose two different ports.")
         }
         for own in [newPeer, newQuery] {
-            guard let obstacle = FreePorts.obstacle(host: own.host, port: own.port) else { continue }
-            throw AgentHalt(message: "This server cannot listen on \(own), because \(obstacle.cause). \(obstacle.cure), then try again.")
+            guard let blockedReason = FreePorts.blockedReason(host: own.host, port: own.port) else { continue }
+            throw AgentHalt(
+                message: "This server cannot listen on \(own), because \(blockedReason.cause). \(blockedReason.remedy), then try again.")
         }
         var changed = former
-        (changed.peerAddress, changed.queryAddress) = (newPeer.description, newQuery.description)
+        (changed.peerAddress, changed.apiAddress) = (newPeer.description, newQuery.description)
         var moved = (former.movedPeers ?? [:]).filter { names.contains($0.key) }
         for text in peer {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
@@ -120,7 +121,7 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
     private static func servers(in directory: DataDirectory) throws -> [Server] {
         let storage = try SQLitePoolStorage(path: directory.databaseFile, coding: WireEntryCoding())
         defer { storage.close() }
-        var stored = StoredPool(decoder: WireSnapshotCoding(), entriesInMemory: 1)
+        var stored = StoredPool(decoder: WireStateSnapshotCoding(), entriesInMemory: 1)
         try storage.load(into: &stored)
         return stored.servers
     }

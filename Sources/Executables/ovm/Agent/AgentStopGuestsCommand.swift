@@ -78,7 +78,7 @@ struct AgentStopGuestsCommand: AsyncParsableCommand {
     ) throws -> [DomainOwnership: ServerShutdown.Guest] {
         let storage = try SQLitePoolStorage(path: directory.databaseFile, coding: WireEntryCoding())
         defer { storage.close() }
-        var stored = StoredPool(decoder: WireSnapshotCoding(), entriesInMemory: 1)
+        var stored = StoredPool(decoder: WireStateSnapshotCoding(), entriesInMemory: 1)
         try storage.load(into: &stored)
         return stored.guests(on: ServerID(configuration.server))
     }

@@ -13,14 +13,14 @@ struct MemberQueries: MemberReading {
     /// A page waits for the answer, so a silent server must not hold it up.
     private static let limits: ClientLimits = {
         var limits = ClientLimits()
-        (limits.connect, limits.attempt, limits.patience) = (.seconds(1), .seconds(4), .zero)
+        (limits.connect, limits.attempt, limits.timeout) = (.seconds(1), .seconds(4), .zero)
         return limits
     }()
 
     func read(_ path: String, from server: MemberDocument) async -> [UInt8]? {
         let file = PoolFile(
             pool: pool, certificate: PoolFile.CertificateFiles(certificate: directory.serverCertificate, key: directory.serverKey),
-            servers: [PoolFile.Server(name: server.name, query: server.queryAddress, key: server.key)])
+            servers: [PoolFile.Server(name: server.name, query: server.apiAddress, key: server.key)])
         do {
             // These connections stay away from the agent's event loop.
             let client = try FailoverClient(file: file, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, limits: Self.limits)

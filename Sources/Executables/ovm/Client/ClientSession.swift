@@ -39,7 +39,7 @@ enum ClientSession {
                 if hasWritten, (error as? ExitCode)?.rawValue == 3 { throw ExitCode(4) }
                 // The usual advice names a service of systemd, which a demonstration does not have.
                 if let error = error as? ClientError, let folder = file.demoFolder {
-                    throw error.withCureOfNoMaster(
+                    throw error.withRemedyOfNoMaster(
                         """
                         This pool is a demo. If you have stopped the demo or its agents, start a new demo with `ovm pool demo --dir \
                         \(folder)`.

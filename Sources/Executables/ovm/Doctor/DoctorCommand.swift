@@ -55,7 +55,7 @@ struct DoctorCommand: AsyncParsableCommand {
         let reachable = OwnAddress.choose(for: host)
         let examination = await Examination(
             .real, directory: directory,
-            standardAddresses: [ServerSetup.standardPeerPort, ServerSetup.standardQueryPort].map { "\(reachable):\($0)" })
+            standardAddresses: [ServerSetup.standardPeerPort, ServerSetup.standardAPIPort].map { "\(reachable):\($0)" })
         let report = examination.report
         try Console(answers: answer.form()).show(report) { report }
         if bundle {
@@ -80,7 +80,7 @@ extension ThisServer {
             let boot = try XenBoot()
             return .running(version: boot.version, commandLine: boot.commandLine)
         } catch {
-            return .unavailable(cause: error.cause, fix: error.mayPass ? nil : error.cure)
+            return .unavailable(cause: error.cause, fix: error.mayPass ? nil : error.remedy)
         }
     }
 }

@@ -52,13 +52,14 @@ struct ServerOptions: ParsableArguments {
         let reachable = address == nil || query == nil ? OwnAddress.choose(for: host) : host
         if reachable != host {
             print(
-                "The host name \(host) does not lead to this server's network address. So the pool uses \(reachable), which must not change."
+                "The host name \(host) does not lead to this server's network address. So the pool uses \(reachable), which must not "
+                    + "change."
             )
         }
         return try ServerSetup(
             directory: DataDirectory(data), name: serverName ?? host,
             peerAddress: address ?? "\(reachable):\(ServerSetup.standardPeerPort)",
-            queryAddress: query ?? "\(reachable):\(ServerSetup.standardQueryPort)", hypervisor: choice.kind,
+            apiAddress: query ?? "\(reachable):\(ServerSetup.standardAPIPort)", hypervisor: choice.kind,
             storageRoots: storageRoots.isEmpty ? nil : storageRoots,
             // A simulated host may not run yet. Its hardware is then reported in the agent's first HELLO.
             hardware: choice.kind == .xen ? HardwareIdentifier.read() : nil, processor: try processor(choice.kind))
@@ -114,7 +115,7 @@ struct PoolBootstrapCommand: AsyncParsableCommand {
 
 /// Creates the storage of a new server in SQLite.
 struct SQLiteFounding: StorageFounding {
-    func create(path: String, initial: RaftStoredState) throws(StorageError) {
+    func create(path: String, initial: RaftStoredState) throws(LogStoreError) {
         try SQLitePoolStorage.create(path: path, coding: WireEntryCoding(), initial: initial).close()
     }
 }

@@ -13,7 +13,7 @@ package struct MachineDocument: Codable, Hashable, Sendable {
     /// The server of the machine's placement; absent without a placement.
     package var server: String?
     /// Unmanaged domains of the machine. The pool does not start the machine while there is one. Absent if there are none.
-    package var seenOn: [SightingDocument]?
+    package var unmanagedDomains: [MachineCopyDocument]?
     /// The number of the machine's latest placement.
     package var epoch: UInt64
     package var requirements: RequirementsDocument
@@ -35,10 +35,10 @@ package struct MachineDocument: Codable, Hashable, Sendable {
     /// The operations that the status allows: `start`, `stop`, `reboot`, `pause`, `unpause`, `suspend`, `resume`, `migrate`, `resize`,
     /// `change-devices`, `rename`, `delete`, `reset-status`.
     package var operations: [String]
-    /// The location of the machine's memory image, also while the image is being written or read. Absent if there is no image.
-    package var image: ImageDocument?
+    /// The location of the machine's saved state, also while the saved state is being written or read. Absent if there is no saved state.
+    package var savedState: SavedStateDocument?
     /// The location to which a suspend would write the memory now. Only in the answer about a single machine that can be suspended.
-    package var suspendsTo: ImageDocument?
+    package var suspendsTo: SavedStateDocument?
     /// The current migration; absent if there is none.
     package var migration: MigrationDocument?
     /// The servers that still have to remove leftovers of ended migrations; absent if there are none.
@@ -50,7 +50,7 @@ package struct MachineDocument: Codable, Hashable, Sendable {
     /// The seconds from the automatic start of this machine until the next order begins.
     package var startDelaySeconds: Int
     /// The reason why the machine is off although it should run; absent for every other machine.
-    package var obstacle: String?
+    package var blockedReason: String?
     /// Whether the machine is locked: it can be started and migrated, but not stopped, changed or deleted.
     package var locked: Bool
     /// The name of the account that the machine belongs to; absent if it belongs to none.
@@ -61,9 +61,11 @@ package struct MachineDocument: Codable, Hashable, Sendable {
     package init(
         name: String, id: UInt64, uuid: String, status: String, cause: String?, intent: String, server: String?, epoch: UInt64,
         requirements: RequirementsDocument, preferredServers: [String], tagCount: Int, task: UInt64?, configuration: String?,
-        operations: [String], seenOn: [SightingDocument]? = nil, warnings: [ConfigurationWarningDocument]? = nil, rules: [String]? = nil,
-        image: ImageDocument? = nil, suspendsTo: ImageDocument? = nil, migration: MigrationDocument? = nil, leftoversOn: [String]? = nil,
-        autostart: Bool = true, startOrder: Int = 5, startDelaySeconds: Int = 0, obstacle: String? = nil,
+        operations: [String], unmanagedDomains: [MachineCopyDocument]? = nil, warnings: [ConfigurationWarningDocument]? = nil,
+        rules: [String]? = nil,
+        savedState: SavedStateDocument? = nil, suspendsTo: SavedStateDocument? = nil, migration: MigrationDocument? = nil,
+        leftoversOn: [String]? = nil,
+        autostart: Bool = true, startOrder: Int = 5, startDelaySeconds: Int = 0, blockedReason: String? = nil,
         locked: Bool = false, owner: String? = nil, group: String? = nil
     ) {
         self.name = name
@@ -80,28 +82,29 @@ package struct MachineDocument: Codable, Hashable, Sendable {
         self.task = task
         self.configuration = configuration
         self.operations = operations
-        self.seenOn = seenOn
+        self.unmanagedDomains = unmanagedDomains
         self.warnings = warnings
         self.rules = rules
-        self.image = image
+        self.savedState = savedState
         self.suspendsTo = suspendsTo
         self.migration = migration
         self.leftoversOn = leftoversOn
         self.autostart = autostart
         self.startOrder = startOrder
         self.startDelaySeconds = startDelaySeconds
-        self.obstacle = obstacle
+        self.blockedReason = blockedReason
         self.locked = locked
         self.owner = owner
         self.group = group
     }
 }
 
-/// The location of a suspended virtual machine's memory image.
-package struct ImageDocument: Codable, Hashable, Sendable {
+/// The location of a suspended virtual machine's saved state.
+package struct SavedStateDocument: Codable, Hashable, Sendable {
     /// The server that wrote it.
     package var server: String
-    /// The shared storage root of the image. Absent if the image is on the server's own disk: only that server can resume the machine.
+    /// The shared storage root of the saved state. Absent if the saved state is on the server's own disk: only that server can resume the
+    /// machine.
     package var sharedRoot: String?
 
     package init(server: String, sharedRoot: String?) {
@@ -111,7 +114,7 @@ package struct ImageDocument: Codable, Hashable, Sendable {
 }
 
 /// An unmanaged domain of a virtual machine, as its server reports it.
-package struct SightingDocument: Codable, Hashable, Sendable {
+package struct MachineCopyDocument: Codable, Hashable, Sendable {
     package var server: String
     /// The domain ID on that server.
     package var domain: UInt32
@@ -131,7 +134,7 @@ package struct RequirementsDocument: Codable, Hashable, Sendable {
     package var interfaces: [InterfaceDocument]
     /// The host paths of the disks, without empty CD drives.
     package var diskPaths: [String]
-    /// The space for images that have not been created yet, in MiB.
+    /// The space for disk images that have not been created yet, in MiB.
     package var newImageMiB: Int
     /// The limits up to which memory and virtual CPUs can grow while the machine runs.
     package var maximumMemoryMiB: Int
@@ -223,16 +226,16 @@ package struct ExplanationDocument: Codable, Hashable, Sendable {
     /// The name of the server that a start would choose; absent if every server is refused.
     package var chosen: String?
     /// The refusal of a start now, whatever the servers are. Absent if there is none.
-    package var obstacle: String?
+    package var blockedReason: String?
     /// The advice if no server is chosen. Absent if there is an obstacle, or if the question changes the machine or the servers.
-    package var cure: String?
+    package var remedy: String?
     /// All servers: first the candidates, best first, then the refused servers, ordered by name.
     package var servers: [ServerExplanationDocument]
 
-    package init(machine: String, chosen: String?, obstacle: String? = nil, servers: [ServerExplanationDocument]) {
+    package init(machine: String, chosen: String?, blockedReason: String? = nil, servers: [ServerExplanationDocument]) {
         self.machine = machine
         self.chosen = chosen
-        self.obstacle = obstacle
+        self.blockedReason = blockedReason
         self.servers = servers
     }
 }

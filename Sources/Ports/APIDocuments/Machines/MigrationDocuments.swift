@@ -38,20 +38,20 @@ package struct MigrationCheckDocument: Codable, Hashable, Sendable {
     /// server cannot track memory changes for this domain type.
     package var isLive: Bool
     /// A sentence that says why the machine cannot migrate now, whatever the servers are; absent if it can.
-    package var obstacle: String?
+    package var blockedReason: String?
     /// The advice if no server is chosen. Absent if there is an obstacle.
-    package var cure: String?
+    package var remedy: String?
     /// All servers: first the possible targets, best first, then the other servers with the reasons against them.
     package var servers: [ServerExplanationDocument]
 
     package init(
-        machine: String, from: String, chosen: String?, isLive: Bool, obstacle: String?, servers: [ServerExplanationDocument]
+        machine: String, from: String, chosen: String?, isLive: Bool, blockedReason: String?, servers: [ServerExplanationDocument]
     ) {
         self.machine = machine
         self.from = from
         self.chosen = chosen
         self.isLive = isLive
-        self.obstacle = obstacle
+        self.blockedReason = blockedReason
         self.servers = servers
     }
 }

@@ -10,7 +10,7 @@ package struct JoinRequestDocument: Codable, Hashable, Sendable {
     /// The server's `HOST:PORT` on the peer network.
     package var peerAddress: String
     /// The `HOST:PORT` of the server's query port.
-    package var queryAddress: String
+    package var apiAddress: String
     /// The UUID of the server's data directory.
     package var storage: String
     /// The server's certificate signing request in PEM, for an EC P-256 key.
@@ -28,7 +28,7 @@ package struct JoinRequestDocument: Codable, Hashable, Sendable {
     package var processor: ProcessorDocument?
 
     package init(
-        pool: String, tokenID: UInt64, secret: String, name: String, peerAddress: String, queryAddress: String, storage: String,
+        pool: String, tokenID: UInt64, secret: String, name: String, peerAddress: String, apiAddress: String, storage: String,
         signingRequest: String, signingRequestCode: String, time: APITime, hypervisor: String, hardware: String? = nil,
         processor: ProcessorDocument? = nil
     ) {
@@ -37,7 +37,7 @@ package struct JoinRequestDocument: Codable, Hashable, Sendable {
         self.secret = secret
         self.name = name
         self.peerAddress = peerAddress
-        self.queryAddress = queryAddress
+        self.apiAddress = apiAddress
         self.storage = storage
         self.signingRequest = signingRequest
         self.signingRequestCode = signingRequestCode
@@ -115,15 +115,15 @@ package struct MemberDocument: Codable, Hashable, Sendable {
     package var id: UInt64
     package var name: String
     package var peerAddress: String
-    package var queryAddress: String
+    package var apiAddress: String
     /// The SHA-256 of the server's public key, 64 hexadecimal digits. Other servers identify the server by this key.
     package var key: String
 
-    package init(id: UInt64, name: String, peerAddress: String, queryAddress: String, key: String) {
+    package init(id: UInt64, name: String, peerAddress: String, apiAddress: String, key: String) {
         self.id = id
         self.name = name
         self.peerAddress = peerAddress
-        self.queryAddress = queryAddress
+        self.apiAddress = apiAddress
         self.key = key
     }
 }

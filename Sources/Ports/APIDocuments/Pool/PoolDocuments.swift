@@ -21,12 +21,12 @@ package struct ServerReference: Codable, Hashable, Sendable {
     package var id: UInt64
     package var name: String
     /// The `HOST:PORT` of the server's query port.
-    package var queryAddress: String
+    package var apiAddress: String
 
-    package init(id: UInt64, name: String, queryAddress: String) {
+    package init(id: UInt64, name: String, apiAddress: String) {
         self.id = id
         self.name = name
-        self.queryAddress = queryAddress
+        self.apiAddress = apiAddress
     }
 }
 
@@ -50,12 +50,12 @@ package struct PoolDocument: Codable, Hashable, Sendable {
     package var free: ResourcesDocument
     /// The servers that need an operator, with the reason and what to do, ordered by name: their agents wait, or they are unreachable.
     /// The failed checks of the servers follow. Absent if there are none.
-    package var obstacles: [String]?
+    package var blockedReasons: [String]?
 
     package init(
         id: String, name: String, authority: String, formatVersion: Int, time: APITime, settings: PoolSettingsDocument,
         servers: ServerCountsDocument, machines: MachineCountsDocument, capacity: ResourcesDocument, free: ResourcesDocument,
-        obstacles: [String]? = nil
+        blockedReasons: [String]? = nil
     ) {
         self.id = id
         self.name = name
@@ -67,7 +67,7 @@ package struct PoolDocument: Codable, Hashable, Sendable {
         self.machines = machines
         self.capacity = capacity
         self.free = free
-        self.obstacles = obstacles
+        self.blockedReasons = blockedReasons
     }
 }
 
@@ -82,17 +82,17 @@ package struct PoolSettingsDocument: Codable, Hashable, Sendable {
     /// The time without contact, in seconds, after which a voter is replaced by a server that is up to date.
     package var voterReplacementSeconds: Int64
     /// Devices and folders whose files accounts without the role administrator may use as disks; absent if there are none.
-    package var releasedPaths: [String]?
+    package var allowedDiskPaths: [String]?
     /// The log index of the last change; 0 before the first.
     package var changedAt: UInt64
 
     package init(
-        overcommitRatio: Int, voterLimit: Int, voterReplacementSeconds: Int64, releasedPaths: [String]? = nil, changedAt: UInt64
+        overcommitRatio: Int, voterLimit: Int, voterReplacementSeconds: Int64, allowedDiskPaths: [String]? = nil, changedAt: UInt64
     ) {
         self.overcommitRatio = overcommitRatio
         self.voterLimit = voterLimit
         self.voterReplacementSeconds = voterReplacementSeconds
-        self.releasedPaths = releasedPaths
+        self.allowedDiskPaths = allowedDiskPaths
         self.changedAt = changedAt
     }
 }
@@ -163,21 +163,21 @@ package struct ChangeSettingsRequest: Codable, Hashable, Sendable {
     /// The time without contact after which a voter is replaced by a server that is up to date: 10 to 2,592,000 (30 days) seconds.
     package var voterReplacementSeconds: Int64?
     /// Absolute paths of devices and folders whose files users may use as disks.
-    package var release: [String]?
+    package var allowDiskPaths: [String]?
     /// Paths that are no longer released to users.
-    package var unrelease: [String]?
+    package var disallowDiskPaths: [String]?
     /// Whether to set the pool's time back to the real time, after a wrong clock had put it ahead.
     package var correctTime: Bool?
 
     package init(
-        overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacementSeconds: Int64? = nil, release: [String]? = nil,
-        unrelease: [String]? = nil, correctTime: Bool? = nil
+        overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacementSeconds: Int64? = nil, allowDiskPaths: [String]? = nil,
+        disallowDiskPaths: [String]? = nil, correctTime: Bool? = nil
     ) {
         self.overcommitRatio = overcommitRatio
         self.voterLimit = voterLimit
         self.voterReplacementSeconds = voterReplacementSeconds
-        self.release = release
-        self.unrelease = unrelease
+        self.allowDiskPaths = allowDiskPaths
+        self.disallowDiskPaths = disallowDiskPaths
         self.correctTime = correctTime
     }
 }

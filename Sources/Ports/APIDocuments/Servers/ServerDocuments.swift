@@ -15,10 +15,10 @@ package struct ServerDocument: Codable, Hashable, Sendable {
     /// The server's `HOST:PORT` on the peer network.
     package var peerAddress: String
     /// The `HOST:PORT` of the server's query port.
-    package var queryAddress: String
+    package var apiAddress: String
     /// The next step for an operator, so that the server works again. If its agent waits for that, this also has the reason. Absent if the
     /// server works.
-    package var obstacle: String?
+    package var blockedReason: String?
     /// The SHA-256 of the server's public key, in hexadecimal. Clients identify the server by it.
     package var key: String
     /// Absent until the agent has opened its first session.
@@ -39,7 +39,7 @@ package struct ServerDocument: Codable, Hashable, Sendable {
     /// The virtual machines that are placed on this server, ordered by name, at most 1,000. Absent in lists.
     package var machines: [PlacedMachineDocument]?
     /// Unmanaged domains of the pool's virtual machines in the server's last report, ordered by name; absent if there are none.
-    package var strays: [StrayDocument]?
+    package var unmanagedDomains: [UnmanagedDomainDocument]?
     /// The servers to which virtual machines cannot migrate live from this server, ordered by name. Absent if there are none, and in lists.
     package var processorGaps: [ProcessorGapDocument]?
     /// The checks of `ovm doctor` that fail in the server's agent, ordered by code. Absent if there are none, or if the agent is silent.
@@ -47,10 +47,10 @@ package struct ServerDocument: Codable, Hashable, Sendable {
 
     package init(
         id: UInt64, name: String, roles: [String], status: String, isMaster: Bool, isReachable: Bool, inMaintenance: Bool,
-        peerAddress: String, queryAddress: String, key: String, obstacle: String? = nil, session: SessionDocument?,
+        peerAddress: String, apiAddress: String, key: String, blockedReason: String? = nil, session: SessionDocument?,
         facts: ServerFactsDocument?, capacity: ResourcesDocument,
         free: ResourcesDocument, overcommittedMiB: Int? = nil, machineCount: Int, joinedAt: APITime,
-        hardware: String? = nil, machines: [PlacedMachineDocument]? = nil, strays: [StrayDocument]? = nil,
+        hardware: String? = nil, machines: [PlacedMachineDocument]? = nil, unmanagedDomains: [UnmanagedDomainDocument]? = nil,
         processorGaps: [ProcessorGapDocument]? = nil
     ) {
         self.id = id
@@ -61,8 +61,8 @@ package struct ServerDocument: Codable, Hashable, Sendable {
         self.isReachable = isReachable
         self.inMaintenance = inMaintenance
         self.peerAddress = peerAddress
-        self.queryAddress = queryAddress
-        self.obstacle = obstacle
+        self.apiAddress = apiAddress
+        self.blockedReason = blockedReason
         self.key = key
         self.session = session
         self.facts = facts
@@ -73,13 +73,13 @@ package struct ServerDocument: Codable, Hashable, Sendable {
         self.joinedAt = joinedAt
         self.hardware = hardware
         self.machines = machines
-        self.strays = strays
+        self.unmanagedDomains = unmanagedDomains
         self.processorGaps = processorGaps
     }
 }
 
 /// An unmanaged domain: a domain of a virtual machine of the pool that the pool did not start, or that was left over.
-package struct StrayDocument: Codable, Hashable, Sendable {
+package struct UnmanagedDomainDocument: Codable, Hashable, Sendable {
     package var machine: String
     /// The domain ID on the server.
     package var domain: UInt32
@@ -96,12 +96,12 @@ package struct PlacedMachineDocument: Codable, Hashable, Sendable {
     /// The status, as in the virtual machine's document.
     package var status: String
     /// The reason why no other server could run this machine now; absent if one could. Each machine is checked alone.
-    package var obstacle: String?
+    package var blockedReason: String?
 
-    package init(name: String, status: String, obstacle: String?) {
+    package init(name: String, status: String, blockedReason: String?) {
         self.name = name
         self.status = status
-        self.obstacle = obstacle
+        self.blockedReason = blockedReason
     }
 }
 

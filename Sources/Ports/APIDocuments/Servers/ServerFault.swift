@@ -65,7 +65,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     }
 
     /// The fix on the server, in whole sentences.
-    package var cure: String {
+    package var remedy: String {
         switch self {
         case .xenUnavailable:
             "Run `apt-get install xen-system-amd64`, and reboot into Xen. If the server already runs Xen, look at `systemctl status xen`."
@@ -112,12 +112,12 @@ package struct FailedCheckDocument: Codable, Hashable, Sendable {
     /// The code of a `ServerFault`, or that of a newer agent.
     package var code: String
     package var cause: String
-    package var cure: String
+    package var remedy: String
 
     package init(code: String) {
         let fault = ServerFault(rawValue: code)
         self.code = code
         cause = fault?.cause ?? "A check fails with the code \(code)."
-        cure = fault?.cure ?? "Run `ovm doctor` on the server."
+        remedy = fault?.remedy ?? "Run `ovm doctor` on the server."
     }
 }

@@ -68,7 +68,7 @@ actor EventReader {
 
     private func readMore(from connection: HTTPConnection) async throws(ClientError) {
         do {
-            guard let piece = try await connection.nextPiece(patience: client.limits.silence) else { return try await lose() }
+            guard let piece = try await connection.nextPiece(timeout: client.limits.silence) else { return try await lose() }
             waiting = try parser.feed(piece)[...]
         } catch let failure as AttemptFailure {
             if failure == .cancelled { throw .cancelled }

@@ -26,10 +26,10 @@ struct Attempts {
     private static let longestPause = Duration.seconds(5)
     private static let shortestPause = Duration.milliseconds(200)
 
-    init(_ request: ClientRequest, patience: Duration) {
+    init(_ request: ClientRequest, timeout: Duration) {
         isRepeatable = request.isRepeatable
         isReading = request.method == .GET || request.method == .HEAD
-        deadline = ContinuousClock.now.advanced(by: patience)
+        deadline = ContinuousClock.now.advanced(by: timeout)
     }
 
     /// Returns the answer for the caller; nil if another server should be tried.
@@ -88,7 +88,7 @@ struct Attempts {
             doubt = told
         case .tooLarge(let limit):
             let cause = "The answer from \(address) was discarded, because it is larger than \(limit) bytes."
-            throw isReading ? .badAnswer(cause: cause, cure: nil) : .outcomeUnknown(cause: cause)
+            throw isReading ? .badAnswer(cause: cause, remedy: nil) : .outcomeUnknown(cause: cause)
         case .cancelled:
             throw .cancelled
         }
@@ -115,11 +115,11 @@ struct Attempts {
     private var verdict: ClientError {
         if let doubt, !isReading { return .outcomeUnknown(cause: doubt) }
         if let limit { return .problem(limit) }
-        guard !causes.isEmpty else { return .unreachable(cause: "The list of servers in the pool file is empty.", cure: nil) }
+        guard !causes.isEmpty else { return .unreachable(cause: "The list of servers in the pool file is empty.", remedy: nil) }
         let cause = causes.joined(separator: "\n")
         // Starting an agent does not help if this client cannot find its server, or does not trust it.
-        guard untrusted + unresolved == causes.count else { return .unreachable(cause: cause, cure: ClientError.cureOfNoMaster) }
-        return .unreachable(cause: cause, cure: unresolved > 0 ? ClientError.cureOfUnresolvedHost : nil)
+        guard untrusted + unresolved == causes.count else { return .unreachable(cause: cause, remedy: ClientError.remedyOfNoMaster) }
+        return .unreachable(cause: cause, remedy: unresolved > 0 ? ClientError.remedyOfUnresolvedHost : nil)
     }
 
     /// Adds the line of one server. A line break in the server's own text is escaped.
@@ -129,7 +129,7 @@ struct Attempts {
 
     /// Drops the server's opening words and its advice, because the client's message has its own.
     private static func cause(of problem: ProblemDocument, after opening: String) -> String {
-        let cause = problem.detail.hasSuffix(" \(problem.cure)") ? problem.detail.dropLast(problem.cure.count + 1) : problem.detail[...]
+        let cause = problem.detail.hasSuffix(" \(problem.remedy)") ? problem.detail.dropLast(problem.remedy.count + 1) : problem.detail[...]
         return String(cause.hasPrefix(opening) ? cause.dropFirst(opening.count) : cause)
     }
 

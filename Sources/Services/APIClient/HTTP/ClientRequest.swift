@@ -64,7 +64,7 @@ package struct ClientLimits: Hashable, Sendable {
     /// The timeout for the complete answer of one server, from the sending of the request.
     package var attempt = Duration.seconds(15)
     /// The timeout for all attempts together while there is no Server Pool Master.
-    package var patience = Duration.seconds(10)
+    package var timeout = Duration.seconds(10)
     /// The maximum size of an answer's body in bytes.
     package var responseBytes = 16 * 1_048_576
     /// The timeout for a silent event stream. A server sends at least one sign of life every 15 s.

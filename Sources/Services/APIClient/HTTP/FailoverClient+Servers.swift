@@ -75,7 +75,7 @@ extension FailoverClient {
     }
 
     private func take(_ list: ServerListDocument, at index: UInt64) throws -> Bool {
-        let present = list.servers.map { PoolFile.Server(name: $0.name, query: $0.queryAddress, key: $0.key) }
+        let present = list.servers.map { PoolFile.Server(name: $0.name, query: $0.apiAddress, key: $0.key) }
         guard var file = servers.file else { return false }
         file.take(present, at: index)
         guard file.mistake == nil else { return false }

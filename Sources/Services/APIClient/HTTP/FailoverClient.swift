@@ -63,7 +63,7 @@ package actor FailoverClient {
     /// - Throws: `.problem` for each answer with a status of 400 or more.
     package func send(_ request: ClientRequest) async throws(ClientError) -> ClientResponse {
         if let olderSource, let answer = try await readOlderState(request, of: [olderSource]) { return answer }
-        var attempts = Attempts(request, patience: limits.patience)
+        var attempts = Attempts(request, timeout: limits.timeout)
         while true {
             for address in serversInOrder() {
                 do {
@@ -92,7 +92,7 @@ package actor FailoverClient {
 
     /// Sends a request on its own connection. The caller reads the answer in pieces.
     func open(_ request: ClientRequest) async throws(ClientError) -> (HTTPResponseHead, HTTPConnection) {
-        var attempts = Attempts(request, patience: limits.patience)
+        var attempts = Attempts(request, timeout: limits.timeout)
         while true {
             for address in serversInOrder() {
                 do {

@@ -30,7 +30,7 @@ package enum FirstContact {
     }
 
     private static func wrongPort(_ address: NetworkAddress) -> ClientError {
-        let port = NetworkAddress.standardQueryPort
+        let port = NetworkAddress.standardAPIPort
         return .taskFailed(
             cause: "\(address) answers, but is not the API of an ovm server. Check the port (the default is \(port)).")
     }

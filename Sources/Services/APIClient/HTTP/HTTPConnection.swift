@@ -83,8 +83,8 @@ final class HTTPConnection: Sendable {
     /// Returns the next piece of the answer's body; nil after the last one.
     ///
     /// - Parameter patience: the timeout for this piece; nil for none.
-    func nextPiece(patience: Duration? = nil) async throws(AttemptFailure) -> ByteBuffer? {
-        let timer = patience.map(schedule(after:))
+    func nextPiece(timeout: Duration? = nil) async throws(AttemptFailure) -> ByteBuffer? {
+        let timer = timeout.map(schedule(after:))
         defer { timer?.cancel() }
         let promise = channel.eventLoop.makePromise(of: ByteBuffer?.self)
         let handler = handler

@@ -69,7 +69,7 @@ extension FailoverClient {
         olderSource = address
         report(OlderState(server: name(of: address), age: age))
         // This also turns a refusal into an error, for example because the object does not exist.
-        var verdict = Attempts(request, patience: .zero)
+        var verdict = Attempts(request, timeout: .zero)
         return try verdict.judge(response, from: address)
     }
 

@@ -4,13 +4,14 @@ package import APIDocuments
 package enum ExplanationText {
     package static func text(of explanation: ExplanationDocument) -> TextTable {
         var table = table(
-            of: explanation.servers, chosen: explanation.chosen, mark: explanation.obstacle == nil ? "chosen" : "best for a later start")
-        if let obstacle = explanation.obstacle {
+            of: explanation.servers, chosen: explanation.chosen,
+            mark: explanation.blockedReason == nil ? "chosen" : "best for a later start")
+        if let blockedReason = explanation.blockedReason {
             table.note =
-                "\(obstacle) The table compares the servers for a later start of \(explanation.machine)."
+                "\(blockedReason) The table compares the servers for a later start of \(explanation.machine)."
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, for the reasons in the table."
-            table.note = "\(explanation.machine) \(verdict)" + (explanation.cure.map { " \($0)" } ?? "")
+            table.note = "\(explanation.machine) \(verdict)" + (explanation.remedy.map { " \($0)" } ?? "")
         }
         return table
     }
@@ -31,17 +32,17 @@ package enum ExplanationText {
         guard !reasons.isEmpty, problem.detail.hasPrefix("No server can "), let end = problem.detail.firstRange(of: ". ") else {
             return nil
         }
-        return ["\(problem.detail[..<end.lowerBound])."] + reasons.map { "  \($0)" } + [problem.cure]
+        return ["\(problem.detail[..<end.lowerBound])."] + reasons.map { "  \($0)" } + [problem.remedy]
     }
 
     private static func verdict(of check: MigrationCheckDocument) -> String {
-        if let obstacle = check.obstacle { return "\(check.machine) cannot migrate now. \(obstacle)" }
+        if let blockedReason = check.blockedReason { return "\(check.machine) cannot migrate now. \(blockedReason)" }
         guard let chosen = check.chosen else {
             // A suitable server is not chosen only if the operator has asked for another one.
             let cause =
                 check.servers.contains { $0.refusal == nil }
                 ? " to the requested server, for the reason in the table." : ", for the reasons in the table."
-            return "\(check.machine) cannot migrate\(cause)" + (check.cure.map { " \($0)" } ?? "")
+            return "\(check.machine) cannot migrate\(cause)" + (check.remedy.map { " \($0)" } ?? "")
         }
         return """
             \(check.machine) can migrate from \(check.from) to \(chosen)\
@@ -52,7 +53,7 @@ package enum ExplanationText {
     /// The warnings before a migration: the guest is paused, or the target breaks soft rules.
     package static func warnings(of check: MigrationCheckDocument) -> [String] {
         // The pool will refuse this migration, and gives the reason itself.
-        guard check.obstacle == nil else { return [] }
+        guard check.blockedReason == nil else { return [] }
         let pause = """
             Warning: \(check.machine) will be paused for the whole migration. \
             Server \(check.from) does not support live migration of this guest type.

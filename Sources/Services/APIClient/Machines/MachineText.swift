@@ -10,8 +10,8 @@ package enum MachineText {
             .init("ID", .right, isWide: true), .init("UUID", isWide: true),
         ]
         // This column exists only if a machine should run and does not.
-        let hasObstacles = machines.contains { $0.obstacle != nil }
-        if hasObstacles { columns.append(.init("WHY NOT RUNNING")) }
+        let hasBlockedReasons = machines.contains { $0.blockedReason != nil }
+        if hasBlockedReasons { columns.append(.init("WHY NOT RUNNING")) }
         var table = TextTable(columns)
         for machine in machines {
             let cells = [
@@ -20,7 +20,7 @@ package enum MachineText {
                 preferred(machine), machine.task.map(String.init) ?? "", machine.owner ?? "", machine.group ?? "",
                 machine.intent, String(machine.tagCount), String(machine.epoch), String(machine.id), machine.uuid,
             ]
-            table.add(hasObstacles ? cells + [machine.obstacle ?? ""] : cells)
+            table.add(hasBlockedReasons ? cells + [machine.blockedReason ?? ""] : cells)
         }
         return table
     }
@@ -35,7 +35,7 @@ package enum MachineText {
         list.add("uuid", machine.uuid)
         list.add("status", status: status(of: machine))
         list.add("cause", machine.cause)
-        if machine.obstacle != machine.cause { list.add("not started yet", machine.obstacle) }
+        if machine.blockedReason != machine.cause { list.add("not started yet", machine.blockedReason) }
         if machine.locked {
             list.add("locked", "The machine cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`.")
         }
@@ -44,9 +44,10 @@ package enum MachineText {
         list.add("group", machine.group)
         list.add("server", machine.server)
         list.add(
-            "unmanaged domain", (machine.seenOn ?? []).map { "Domain \($0.domain) on \($0.server) was started outside the pool's control." }
+            "unmanaged domain",
+            (machine.unmanagedDomains ?? []).map { "Domain \($0.domain) on \($0.server) was started outside the pool's control." }
         )
-        list.add("memory image", machine.image.map { "on \(words($0))" })
+        list.add("saved state", machine.savedState.map { "on \(words($0))" })
         list.add("suspends to", machine.suspendsTo.map(words))
         list.add("migrates to", machine.migration.map(words))
         list.add("leftovers on", machine.leftoversOn ?? [])
@@ -123,9 +124,9 @@ package enum MachineText {
             + (delay > 0 ? ", delays the next start order by \(QuantityText.duration(seconds: delay))" : "")
     }
 
-    private static func words(_ image: ImageDocument) -> String {
-        image.sharedRoot.map { "the shared storage \($0)" }
-            ?? "the local disk of \(image.server), so only \(image.server) can resume the virtual machine"
+    private static func words(_ savedState: SavedStateDocument) -> String {
+        savedState.sharedRoot.map { "the shared storage \($0)" }
+            ?? "the local disk of \(savedState.server), so only \(savedState.server) can resume the virtual machine"
     }
 
     private static func words(_ migration: MigrationDocument) -> String {
@@ -135,10 +136,10 @@ package enum MachineText {
 
     /// The warning before a suspension to a local disk; nil if the memory goes to shared storage.
     package static func warningOfSuspend(_ machine: MachineDocument) -> String? {
-        guard let image = machine.suspendsTo, image.sharedRoot == nil else { return nil }
+        guard let savedState = machine.suspendsTo, savedState.sharedRoot == nil else { return nil }
         return """
-            \(machine.name) will be suspended to the local disk of server \(image.server), because no shared storage has enough space. \
-            Only \(image.server) can resume \(machine.name).
+            \(machine.name) will be suspended to the local disk of server \(savedState.server), because no shared storage has enough space. \
+            Only \(savedState.server) can resume \(machine.name).
             """
     }
 
@@ -171,11 +172,11 @@ package enum MachineText {
 
     /// The status with its remarks: the servers of unmanaged domains, a pending automatic start, and a lock.
     static func status(of machine: MachineDocument) -> String {
-        let servers = (machine.seenOn ?? []).map(\.server)
+        let servers = (machine.unmanagedDomains ?? []).map(\.server)
         var words = [machine.status]
         if !servers.isEmpty {
             words.append("an unmanaged copy runs on \(servers.joined(separator: " and "))")
-        } else if machine.obstacle != nil {
+        } else if machine.blockedReason != nil {
             // With the status Error, the pool has given up.
             words.append(machine.status == "PoweredOff" ? "waiting to start" : "automatic start failed")
         }

@@ -35,7 +35,7 @@ extension FailoverClient {
         ]
         if let reason { headers.append((name: APIHeader.reason, value: reason)) }
         let request = ClientRequest(.GET, path, headers: headers)
-        var attempts = Attempts(request, patience: limits.patience)
+        var attempts = Attempts(request, timeout: limits.timeout)
         while true {
             for address in serversInOrder() {
                 do {

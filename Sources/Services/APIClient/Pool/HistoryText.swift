@@ -7,7 +7,7 @@ package enum HistoryText {
         list.add("pool", "\(state.pool.name) (\(state.pool.id))")
         list.add("index", "\(state.index), \(QuantityText.time(state.time))")
         list.add("kept since", state.firstIndex.map { "index \($0)" })
-        list.add("user disk paths", state.pool.settings.releasedPaths ?? [])
+        list.add("user disk paths", state.pool.settings.allowedDiskPaths ?? [])
         list.add("tags", String(state.tagCount))
         list.add("rules", String(state.ruleCount))
         var servers = TextTable([

@@ -8,10 +8,10 @@ package enum PoolText {
         let byStatus = pool.machines.byStatus.sorted { $0.key < $1.key }.map { "\($0.value) \($0.key)" }.joined(separator: ", ")
         var list = PropertyList()
         list.add("pool", "\(pool.name) (\(pool.id))")
-        list.add("master", "\(answered.answer.master ?? "unknown") (term \(answered.answer.term), index \(answered.answer.index))")
+        list.add("master", "\(answered.meta.master ?? "unknown") (term \(answered.meta.term), index \(answered.meta.index))")
         list.add(
             "servers", "\(pool.servers.reachable) of \(pool.servers.total) reachable, \(pool.servers.inMaintenance) in maintenance")
-        list.add("to do", pool.obstacles ?? [])
+        list.add("to do", pool.blockedReasons ?? [])
         list.add("virtual machines", byStatus.isEmpty ? "\(pool.machines.total)" : "\(pool.machines.total) (\(byStatus))")
         list.add(
             "memory",
@@ -38,7 +38,7 @@ package enum PoolText {
     }
 
     private static func userDiskPaths(of settings: PoolSettingsDocument) -> [String] {
-        let paths = settings.releasedPaths ?? []
+        let paths = settings.allowedDiskPaths ?? []
         return paths.isEmpty ? ["none"] : paths
     }
 
@@ -63,7 +63,7 @@ package enum PoolText {
 
     /// The warning for a path that was taken from the list, but is inside a folder that is still in the list.
     package static func warning(ofDisallowed path: String, in settings: PoolSettingsDocument) -> String? {
-        guard let folder = settings.releasedPaths?.first(where: { StoragePath.isBelow(path, $0) }) else { return nil }
+        guard let folder = settings.allowedDiskPaths?.first(where: { StoragePath.isBelow(path, $0) }) else { return nil }
         return TextTable.printable(
             """
             Users can still use \(path), because it is inside the allowed folder \(folder). To disallow that folder too, run \
@@ -77,7 +77,7 @@ package enum PoolText {
             .init("MASTER"), .init("QUERY"), .init("TERM", .right), .init("ANSWERED BY"), .init("ID", .right, isWide: true),
         ])
         if let master = answered.master {
-            table.add([master.name, master.queryAddress, String(answered.term), answered.answeredBy.name, String(master.id)])
+            table.add([master.name, master.apiAddress, String(answered.term), answered.answeredBy.name, String(master.id)])
         }
         return table
     }

@@ -47,7 +47,7 @@ package enum PoolFileError: Error, Hashable, Sendable {
         case .noFolder(let path):
             "The pool file \(path) cannot be written, because its folder cannot be created. Choose another path with --pool FILE."
         case .unencodable(let path):
-            "The pool file \(path) was not written, because its new contents cannot be encoded as JSON. \(ClientError.cureOfBug)"
+            "The pool file \(path) was not written, because its new contents cannot be encoded as JSON. \(ClientError.remedyOfBug)"
         case .exists(let path):
             "\(path) already exists. Choose another file name, or delete this file first."
         case .loggedOut(let path):

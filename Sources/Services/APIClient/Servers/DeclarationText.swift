@@ -71,7 +71,7 @@ package enum DeclarationText {
             former.machineCount == 0
             ? ""
             : " These virtual machines can start on other servers: \(machines(of: former)). The pool starts the ones that were running."
-        return "\(name) was declared dead.\(freed) \(TextTable.printable(dead.obstacle ?? ""))"
+        return "\(name) was declared dead.\(freed) \(TextTable.printable(dead.blockedReason ?? ""))"
     }
 
     private static func machines(of server: ServerDocument) -> String {

@@ -15,7 +15,7 @@ package enum ServerText {
                 server.name, server.status, server.roles.joined(separator: ","), server.isMaster ? "yes" : "",
                 server.isVoter == true ? "yes" : "", String(server.machineCount),
                 QuantityText.memory(mebibytes: server.capacity.memoryMiB), free(on: server),
-                server.queryAddress, String(server.capacity.virtualCPUs), String(server.free.virtualCPUs),
+                server.apiAddress, String(server.capacity.virtualCPUs), String(server.free.virtualCPUs),
                 server.session?.agentVersion ?? "-", server.facts?.hypervisor ?? "-", server.facts?.processor?.model ?? "-",
                 server.peerAddress, String(server.id),
             ])
@@ -28,15 +28,15 @@ package enum ServerText {
         list.add("name", "\(server.name) (\(server.id))")
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
         list.add("votes", server.isVoter.map { $0 ? "yes" : "no" })
-        list.add("to do", server.obstacle)
-        list.add("to do", (server.failedChecks ?? []).map { "\($0.cause) \($0.cure)" })
+        list.add("to do", server.blockedReason)
+        list.add("to do", (server.failedChecks ?? []).map { "\($0.cause) \($0.remedy)" })
         if let time = server.facts?.slowWriteMilliseconds {
             list.add(
                 "to do",
                 "A disk write takes \(time) ms, which would slow down a failover. Move the agent's data directory to a faster disk.")
         }
         list.add("roles", server.roles.joined(separator: ", "))
-        list.add("addresses", "peers \(server.peerAddress), query \(server.queryAddress)")
+        list.add("addresses", "peers \(server.peerAddress), query \(server.apiAddress)")
         // People compare this when they log in from a new computer.
         list.add("key", server.key)
         list.add("joined", QuantityText.time(server.joinedAt))
@@ -47,9 +47,11 @@ package enum ServerText {
         if let hardware = server.hardware { list.add("hardware", hardware) }
         list.add("virtual machines", String(server.machineCount))
         for machine in server.machines ?? [] {
-            list.add("", "\(machine.name) (\(machine.status))" + (machine.obstacle.map { " cannot move to another server. \($0)" } ?? ""))
+            list.add(
+                "", "\(machine.name) (\(machine.status))" + (machine.blockedReason.map { " cannot move to another server. \($0)" } ?? ""))
         }
-        list.add("unmanaged domains", (server.strays ?? []).map { "\($0.machine) (domain \($0.domain)): not started by the pool" })
+        list.add(
+            "unmanaged domains", (server.unmanagedDomains ?? []).map { "\($0.machine) (domain \($0.domain)): not started by the pool" })
         list.add("free", text(of: server.free))
         if let missing = server.overcommittedMiB {
             let excess = QuantityText.memory(mebibytes: missing)
@@ -90,18 +92,18 @@ package enum ServerText {
                 : "A migration still uses the server, so do not switch it off yet. \(migrations)"
             return TextBlocks(["\(name) is in maintenance. \(rest)\n"])
         }
-        let stuck = machines.filter { $0.obstacle != nil }
-        if let cure = server.obstacle {
+        let stuck = machines.filter { $0.blockedReason != nil }
+        if let remedy = server.blockedReason {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
             for machine in machines { table.add([machine.name, machine.status]) }
             let status = server.status == "dead" ? "was declared dead earlier" : "is also \(server.status)"
             let text =
-                "\(name) is now in maintenance. Its virtual machines cannot migrate, because \(name) \(status). \(cure)"
+                "\(name) is now in maintenance. Its virtual machines cannot migrate, because \(name) \(status). \(remedy)"
             return TextBlocks([TextTable.printable(text) + "\n", table])
         }
         var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true), .init("FITS ON ANOTHER SERVER")])
         for machine in machines {
-            let answer: String = machine.obstacle.map { "No. \($0)" } ?? "Yes."
+            let answer: String = machine.blockedReason.map { "No. \($0)" } ?? "Yes."
             table.add([machine.name, machine.status, answer])
         }
         let count = QuantityText.count(server.machineCount, "virtual machine")

@@ -16,7 +16,7 @@ package enum TopText {
         let pool = answered.document
         let running = pool.machines.byStatus["Running"] ?? 0
         return
-            "\(pool.name), master \(answered.answer.master ?? "-"): \(pool.servers.reachable) of \(pool.servers.total) servers reachable, "
+            "\(pool.name), master \(answered.meta.master ?? "-"): \(pool.servers.reachable) of \(pool.servers.total) servers reachable, "
             + "\(running) of \(pool.machines.total) virtual machines running, \(QuantityText.time(pool.time))"
     }
 

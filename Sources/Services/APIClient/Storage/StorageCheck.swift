@@ -89,8 +89,8 @@ extension RepositoryText {
         }
         for file in unknown {
             guard let machines = file.machines else { continue }
-            let cure = file.format == nil ? " To make it a disk of the pool, run `\(adopt) --file \(file.file.shellWord)`." : ""
-            lines.append("Do not delete \(file.file): \(machines.joined(separator: ", ")) uses it.\(cure)")
+            let remedy = file.format == nil ? " To make it a disk of the pool, run `\(adopt) --file \(file.file.shellWord)`." : ""
+            lines.append("Do not delete \(file.file): \(machines.joined(separator: ", ")) uses it.\(remedy)")
         }
         for file in repository.files where file.isAtOdds {
             let volume = file.volume ?? ""

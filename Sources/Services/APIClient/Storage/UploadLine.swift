@@ -19,7 +19,7 @@ package struct UploadLine: Hashable, Sendable {
     /// The rate is an average over this time.
     private static let window = Duration.seconds(10)
     /// A shorter pause is not explained.
-    private static let patience = Duration.seconds(1)
+    private static let timeout = Duration.seconds(1)
     private static let terminalPause = Duration.milliseconds(200)
     private static let plainPause = Duration.seconds(30)
     /// Moves the cursor to the beginning of the line and clears the line.
@@ -40,7 +40,7 @@ package struct UploadLine: Hashable, Sendable {
             let since = waitingSince ?? elapsed
             waitingSince = since
             // A cause gets a line of its own, so that it stays visible.
-            guard elapsed - since >= Self.patience, cause != shownCause else { return nil }
+            guard elapsed - since >= Self.timeout, cause != shownCause else { return nil }
             (shownCause, samples) = (cause, [])
             return (isTerminal ? Self.erase : "") + TextTable.printable("\(name): \(cause)") + "\n"
         }

@@ -47,7 +47,7 @@ package struct VolumeUpload: Sendable {
                 lastSuccess = .now
             } catch {
                 let cause = try Self.causeOfPause(error)
-                guard ContinuousClock.now - lastSuccess < rhythm.patience else {
+                guard ContinuousClock.now - lastSuccess < rhythm.timeout else {
                     let part = "\(QuantityText.bytes(arrived)) of \(QuantityText.bytes(file.length))"
                     throw .taskFailed(
                         cause: "The upload of \"\(volume)\" stopped at \(part). \(cause) To continue the upload later, repeat the command.")
@@ -188,7 +188,7 @@ package struct UploadRhythm: Hashable, Sendable {
     package var firstPause = Duration.milliseconds(50)
     package var longestPause = Duration.seconds(1)
     /// The time without any success after which the command gives up.
-    package var patience = Duration.seconds(300)
+    package var timeout = Duration.seconds(300)
 
     package init() {}
 }

@@ -13,7 +13,7 @@ package struct TaskLine: Hashable, Sendable {
     private var isDrawn = false
 
     /// No progress is shown before this time has passed.
-    private static let patience = Duration.seconds(1)
+    private static let timeout = Duration.seconds(1)
 
     package init(isTerminal: Bool, isOneOfMany: Bool = false) {
         self.isTerminal = isTerminal
@@ -31,7 +31,7 @@ package struct TaskLine: Hashable, Sendable {
     }
 
     private mutating func newCause(of task: TaskDocument, after elapsed: Duration) -> String? {
-        guard elapsed >= Self.patience, let cause = Self.causeOfDelay(task), cause != explained else { return nil }
+        guard elapsed >= Self.timeout, let cause = Self.causeOfDelay(task), cause != explained else { return nil }
         explained = cause
         return TextTable.printable("Task \(task.id) (\(task.kind) \(task.target)): \(cause)") + "\n"
     }
@@ -50,7 +50,7 @@ package struct TaskLine: Hashable, Sendable {
             defer { isDrawn = false }
             return isDrawn ? Self.erase : nil
         }
-        guard elapsed >= Self.patience else { return nil }
+        guard elapsed >= Self.timeout else { return nil }
         isDrawn = true
         let doing = task.progress.map(TaskText.progress) ?? task.status
         return Self.erase + TextTable.printable("\(task.kind) \(task.target): \(doing), \(elapsed.components.seconds) s")
@@ -60,7 +60,7 @@ package struct TaskLine: Hashable, Sendable {
     private static let erase = "\r\u{1B}[K"
 
     private mutating func plain(_ task: TaskDocument, after elapsed: Duration) -> String? {
-        guard !task.hasEnded, elapsed >= Self.patience, Self.causeOfDelay(task) == nil, let phase = task.progress?.phase, phase != said
+        guard !task.hasEnded, elapsed >= Self.timeout, Self.causeOfDelay(task) == nil, let phase = task.progress?.phase, phase != said
         else { return nil }
         said = phase
         return TextTable.printable("\(task.kind) \(task.target): \(phase)") + "\n"

@@ -27,7 +27,7 @@ package struct NameCompletion: Sendable {
     }
 
     /// The timeout for a completion.
-    private static let patience = Duration.seconds(1)
+    private static let timeout = Duration.seconds(1)
 
     private let words: CommandWords
     private let environment: [String: String]
@@ -47,7 +47,7 @@ package struct NameCompletion: Sendable {
         await withTaskGroup(of: [String]?.self) { group in
             group.addTask { await ask(for: noun) }
             group.addTask {
-                do { try await Task.sleep(for: Self.patience) } catch { return nil }
+                do { try await Task.sleep(for: Self.timeout) } catch { return nil }
                 return nil
             }
             let first = await group.next()
@@ -66,9 +66,9 @@ package struct NameCompletion: Sendable {
         do {
             let store = PoolFileStore(path: try PoolFile.locate(option: words.value(of: "--pool"), environment: environment))
             var limits = ClientLimits()
-            limits.connect = Self.patience
-            limits.attempt = Self.patience
-            limits.patience = Self.patience
+            limits.connect = Self.timeout
+            limits.attempt = Self.timeout
+            limits.timeout = Self.timeout
             let client = try PoolClient(file: store.read(), store: store, limits: limits, eventLoopGroup: group)
             let names = try await read(noun, client)
             await client.shutdown()

@@ -50,7 +50,7 @@ extension MachineCreatedDocument: NamedDocument {
 
 extension ExplanationDocument: NamedDocument {
     /// The server that a start would choose now.
-    package var names: [String] { obstacle == nil ? chosen.map { [$0] } ?? [] : [] }
+    package var names: [String] { blockedReason == nil ? chosen.map { [$0] } ?? [] : [] }
 }
 
 extension MigrationCheckDocument: NamedDocument {

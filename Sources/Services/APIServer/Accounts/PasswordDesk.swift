@@ -43,7 +43,7 @@ actor PasswordDesk {
         else {
             throw APIRefusal(
                 .internalError, cause: "This server does not have enough free memory to process a password.",
-                cure: "Try again later. If the error repeats, ask an administrator to check the server's memory.")
+                remedy: "Try again later. If the error repeats, ask an administrator to check the server's memory.")
         }
         return record
     }
@@ -52,7 +52,7 @@ actor PasswordDesk {
         let length = PasswordRule.length
         return APIRefusal(
             .badRequest, cause: "The password is too \(password.unicodeScalars.count < length.lowerBound ? "short" : "long").",
-            cure: "Choose a password of \(length.lowerBound) to \(length.upperBound) characters.")
+            remedy: "Choose a password of \(length.lowerBound) to \(length.upperBound) characters.")
     }
 
     /// Computes a hash when it is this request's turn.
@@ -89,7 +89,7 @@ extension PasswordRecord {
 /// Delays the guesses of passwords.
 ///
 /// The guesses of one address are limited more strictly than those for one name. So a single client cannot lock somebody else out.
-final class LoginGates: Sendable {
+final class LoginRateLimiter: Sendable {
     private struct Counts: Sendable {
         var ofAddress = TokenBuckets<ClientAddress>(
             interval: APILimits.guessPauseOfAddress, burst: APILimits.guessesOfAddress, capacity: APILimits.addresses)

@@ -124,7 +124,7 @@ extension PoolAPI {
             // The error does not repeat the text, because a client may have sent the token itself.
             throw APIRefusal(
                 .badRequest, cause: "`tokenDigest` is not a SHA-256 digest.",
-                cure: "Compute the SHA-256 digest of the token, and send that digest as 64 hexadecimal digits.")
+                remedy: "Compute the SHA-256 digest of the token, and send that digest as 64 hexadecimal digits.")
         }
         return digest
     }
@@ -142,7 +142,7 @@ extension PoolAPI {
             let unit = units.first { seconds > $0.seconds && seconds.isMultiple(of: $0.seconds) } ?? (1, "seconds")
             throw APIRefusal(
                 .badRequest, cause: "\(subject) cannot have a lifetime of \(seconds / unit.seconds) \(unit.name).",
-                cure: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
+                remedy: "Choose a lifetime from \(bounds.lowerBound / 1_000) seconds to \(bounds.upperBound / 86_400_000) days.")
         }
         return milliseconds
     }

@@ -32,7 +32,8 @@ extension PoolAPI {
             guard SessionCookie.canHave(given) else { throw Self.unfitToken }
             token = given
         default:
-            throw APIRefusal(.badRequest, cause: "The credentials are incomplete.", cure: "Send either `name` and `password`, or `token`.")
+            throw APIRefusal(
+                .badRequest, cause: "The credentials are incomplete.", remedy: "Send either `name` and `password`, or `token`.")
         }
         let credential = ShownCredential.bearer(SHA256Digest(of: Array(token.utf8)))
         let session = request.with(credential: credential)
@@ -85,5 +86,5 @@ extension PoolAPI {
 
     private static let unfitToken = APIRefusal(
         .unauthenticated, cause: "The pool does not know this token.",
-        cure: "Copy the whole token again, or log in with a password.")
+        remedy: "Copy the whole token again, or log in with a password.")
 }

@@ -15,9 +15,9 @@ extension PoolAPI {
         let session = try await logIn(try RequestDocumentReading.read(BeginSessionRequest.self, from: body), for: request)
         let read = try await look(.stale, seenBy: .nothing) { _, _ throws(APIRefusal) in session }
         return .json(
-            Answered(read.document, answer: read.answer), status: 201,
+            Answered(read.document, meta: read.meta), status: 201,
             headers: [APIReply.Header("Location", "/v1/sessions/current"), APIReply.Header("Cache-Control", "no-store")]
-                + APIReply.headers(of: read.answer))
+                + APIReply.headers(of: read.meta))
     }
 
     /// Begins a session for the owner of a password.
@@ -137,22 +137,23 @@ extension PoolAPI {
 
     static let wrongPassword = APIRefusal(
         .unauthenticated, cause: "The name or the password is wrong.",
-        cure: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
+        remedy: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
     static let wrongOldPassword = APIRefusal(
         .forbidden, cause: "The password that you entered is not your current password.",
-        cure: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
+        remedy: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
     static let noSession = APIRefusal(
         .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
-        cure: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
+        remedy: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
 
     static func locked(_ name: String) -> APIRefusal {
         APIRefusal(
-            .unauthenticated, cause: "Account \(name) is locked.", cure: "Ask an administrator to unlock it: `ovm account unlock \(name)`.")
+            .unauthenticated, cause: "Account \(name) is locked.",
+            remedy: "Ask an administrator to unlock it: `ovm account unlock \(name)`.")
     }
 
     static func expired(_ name: String) -> APIRefusal {
         APIRefusal(
             .unauthenticated, cause: "Account \(name) has expired.",
-            cure: "Ask an administrator to extend the account: `ovm account set \(name) --expires 90d`.")
+            remedy: "Ask an administrator to extend the account: `ovm account set \(name) --expires 90d`.")
     }
 }

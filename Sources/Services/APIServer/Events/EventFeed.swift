@@ -10,7 +10,7 @@ struct EventFeed: Sendable {
     let request: APIRequest
     let filter: EventFilter
     let first: EventListDocument
-    let seat: EventStreamSeats.Ticket
+    let permit: ConcurrencyLimit.Ticket
 
     private enum Wake: Sendable {
         case applied
@@ -20,14 +20,14 @@ struct EventFeed: Sendable {
     /// Writes events until the client disconnects or loses its credential, or until the agent or the server stops.
     @concurrent func run(into sink: inout any TextSink) async throws {
         // The seat expired before the stream began. The client needs no error, because it reconnects immediately.
-        guard await service.streams.take(seat) else { return }
+        guard await service.streams.take(permit) else { return }
         do {
             try await feed(&sink)
         } catch {
-            await service.streams.leave(seat)
+            await service.streams.leave(permit)
             throw error
         }
-        await service.streams.leave(seat)
+        await service.streams.leave(permit)
     }
 
     @concurrent private func feed(_ sink: inout any TextSink) async throws {

@@ -82,7 +82,7 @@ struct EventFilter: Sendable {
             let hint = NearestName.find(unknown, among: known).map { "Did you mean \"\($0)\"?" }
             throw APIRefusal(
                 .badRequest, cause: "There is no event kind \(APIRefusal.shown(unknown)).",
-                cure: hint ?? "Choose one of these: \(known.sorted().joined(separator: ", ")).")
+                remedy: hint ?? "Choose one of these: \(known.sorted().joined(separator: ", ")).")
         }
         return Set(words)
     }
@@ -101,7 +101,7 @@ struct EventFilter: Sendable {
                 The value \(APIRefusal.shown(text)) is not valid for \
                 \(name == "principal" ? "`--by` (the API parameter `principal`)" : "`\(name)`").
                 """,
-            cure: meansVolume
+            remedy: meansVolume
                 ? "For a disk or an ISO file, use volume/NAME, such as volume/data."
                 : "Use NAME or KIND/NAME, such as \(example). KIND is one of: \(kinds.joined(separator: ", ")).")
     }

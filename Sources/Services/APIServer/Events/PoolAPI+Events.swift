@@ -21,12 +21,12 @@ extension PoolAPI {
         guard request.query["limit"] == nil, request.query["last"] == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameters `limit` and `last`.",
-                cure: "Omit them. To get a list instead of a stream, send the header `Accept: application/json`.")
+                remedy: "Omit them. To get a list instead of a stream, send the header `Accept: application/json`.")
         }
         guard filter.to == nil else {
             throw APIRefusal(
                 .badRequest, cause: "An event stream does not support the parameter `to`.",
-                cure: "Omit that parameter. To get a list of past events instead, send the header `Accept: application/json`.")
+                remedy: "Omit that parameter. To get a list of past events instead, send the header `Accept: application/json`.")
         }
         let consistency = try Self.consistency(of: request)
         // The first events are read before the stream begins, so that missing events get 410 and do not end the stream.
@@ -35,11 +35,11 @@ extension PoolAPI {
             try EventListDocument(state, after: since ?? state.appliedIndex, filter)
         }
         // The seat is reserved before the status line is sent, so that the status can be an error.
-        let seat = try await keepSeat(among: streams, for: try await caller(of: request), "open event streams")
+        let permit = try await keepPermit(among: streams, for: try await caller(of: request), "open event streams")
         let headers = [APIReply.Header("Content-Type", "text/event-stream"), APIReply.Header("Cache-Control", "no-store")]
-        let feed = EventFeed(service: self, request: request, filter: filter, first: first.document, seat: seat)
+        let feed = EventFeed(service: self, request: request, filter: filter, first: first.document, permit: permit)
         return APIReply(
-            status: 200, headers: headers + APIReply.headers(of: first.answer) + Self.headers(ofAge: first.age, consistency),
+            status: 200, headers: headers + APIReply.headers(of: first.meta) + Self.headers(ofAge: first.age, consistency),
             content: .stream { sink in
                 try await feed.run(into: &sink)
             })
@@ -99,7 +99,7 @@ extension EventListDocument {
     static func gone(_ since: LogIndex, firstKept first: LogIndex) -> APIRefusal {
         var refusal = APIRefusal(
             .gone, cause: "Some of the events since log entry \(since) are no longer stored.",
-            cure: "To get the events that are still stored, use `--since \(first.previous)` (in the API, the parameter `since`).")
+            remedy: "To get the events that are still stored, use `--since \(first.previous)` (in the API, the parameter `since`).")
         refusal.problem.firstIndex = first.number
         return refusal
     }

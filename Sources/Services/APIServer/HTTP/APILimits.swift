@@ -20,13 +20,13 @@ package enum APILimits {
     package static let headerBytes = 16_384
     package static let headerFields = 64
     /// The time limit for a request's head. It starts with the connection or with the first byte of the head.
-    package static let headPatience = Duration.seconds(10)
+    package static let headTimeout = Duration.seconds(10)
     /// The time limit for a request's body.
-    package static let bodyPatience = Duration.seconds(30)
+    package static let bodyTimeout = Duration.seconds(30)
     /// The bytes of an upload that are stored together. Each upload needs up to six times this much memory.
     package static let uploadPartBytes = 1_048_576
     /// The time limit for each such part. A slower connection is closed, and the client can resume.
-    package static let uploadPartPatience = Duration.seconds(120)
+    package static let uploadPartTimeout = Duration.seconds(120)
     /// The simultaneous requests that send parts of files: all, and those of one principal.
     package static let uploads = 32
     package static let uploadsOfPrincipal = 8
@@ -34,9 +34,9 @@ package enum APILimits {
     static let uploadLooks = 200
     static let uploadPause = Duration.milliseconds(25)
     /// The time that a client may leave an answer unread after the buffers are full.
-    package static let readPatience = Duration.seconds(20)
+    package static let readTimeout = Duration.seconds(20)
     /// The time that a connection may be idle.
-    package static let idlePatience = Duration.seconds(60)
+    package static let idleTimeout = Duration.seconds(60)
     /// The simultaneous connections. Further ones are closed at once.
     package static let connections = 1_024
     /// The simultaneous connections from one address, or from one IPv6 network of 64 bits.
@@ -64,8 +64,8 @@ package enum APILimits {
     /// The number of such requests that one request for the OpenAPI document counts as. The document is long: a hundred requests at once
     /// delay all writes by a tenth of a second.
     package static let descriptionCost = 5
-    /// The files of the web UI that one address may read: per second in the long run, and in a burst. One visit needs about 60. A large file
-    /// counts as one more for each `pageCostBytes`.
+    /// The files of the web UI that one address may read: per second in the long run, and in a burst. One visit needs about 60. A large
+    /// file counts as one more for each `pageCostBytes`.
     package static let pagesPerSecond = 200
     package static let pageBurst = 1_000
     static let pageCostBytes = 16_384
@@ -163,7 +163,7 @@ package enum APILimits {
     /// The greatest age of this server's state at which the server is ready without asking the master.
     package static let readyAge = Duration.seconds(2)
     /// The time limit for asking the master.
-    package static let readyPatience = Duration.seconds(1)
+    package static let readyTimeout = Duration.seconds(1)
     /// The seconds after which a client may try again if there was no master.
     package static let retryAfterSeconds = 1
 }

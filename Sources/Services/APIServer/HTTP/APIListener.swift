@@ -82,8 +82,8 @@ package struct APIListener: Sendable {
             childChannelSetup: SecureHTTPChannel(APIResponder(service: service, log: logger), configuration.tls),
             configuration: ServerConfiguration(
                 address: .hostname(configuration.host, port: configuration.port),
-                // This is only a second limit. `ClientGates` closes connections over its own limit at once, while connections over this one
-                // would have to wait.
+                // This is only a second limit. `ClientRateLimiter` closes connections over its own limit at once, while connections over
+                // this one would have to wait.
                 availableConnectionsDelegate: MaximumAvailableConnections(2 * APILimits.connections, logger: logger)),
             onServerRunning: { channel in
                 if let port = channel.localAddress?.port { portKnown.yield(port) }

@@ -12,8 +12,8 @@ package struct APIRefusal: Error, Hashable, Sendable {
     /// The greatest possible age of the state that the refusal reflects; nil if it is unknown.
     var stateAge: Duration?
 
-    package init(_ kind: ProblemKind, cause: String, cure: String) {
-        problem = ProblemDocument(kind, cause: cause, cure: cure)
+    package init(_ kind: ProblemKind, cause: String, remedy: String) {
+        problem = ProblemDocument(kind, cause: cause, remedy: remedy)
     }
 
     /// The refusal for an unknown name.
@@ -25,38 +25,38 @@ package struct APIRefusal: Error, Hashable, Sendable {
         _ noun: String, _ name: String, among names: [String] = [], remedy: String? = nil, list: String
     ) -> APIRefusal {
         let hint = NearestName.find(name, among: names).map { "Did you mean \"\($0)\"? " } ?? ""
-        let cure = hint + "For a list, use \(list)." + (remedy.map { " \($0)" } ?? "")
-        return APIRefusal(.notFound, cause: "There is no \(noun) \(shown(name)).", cure: cure)
+        let remedy = hint + "For a list, use \(list)." + (remedy.map { " \($0)" } ?? "")
+        return APIRefusal(.notFound, cause: "There is no \(noun) \(shown(name)).", remedy: remedy)
     }
 
     /// The refusal for an invalid value.
     static func badValue(_ what: String, _ value: String, expected: String) -> APIRefusal {
-        APIRefusal(.badRequest, cause: "The \(what) \(shown(value)) is not valid.", cure: "Use \(expected).")
+        APIRefusal(.badRequest, cause: "The \(what) \(shown(value)) is not valid.", remedy: "Use \(expected).")
     }
 
     /// The refusal for an invalid value of a parameter, a header or a JSON key whose name does not read as a noun.
     static func badField(_ name: String, _ value: String, expected: String) -> APIRefusal {
-        APIRefusal(.badRequest, cause: "The value \(shown(value)) is not valid for `\(name)`.", cure: "Use \(expected).")
+        APIRefusal(.badRequest, cause: "The value \(shown(value)) is not valid for `\(name)`.", remedy: "Use \(expected).")
     }
 
     static let pathTooLong = APIRefusal(
-        .tooLarge, cause: "The request's path is longer than \(APILimits.pathBytes) bytes.", cure: "Shorten the path.")
+        .tooLarge, cause: "The request's path is longer than \(APILimits.pathBytes) bytes.", remedy: "Shorten the path.")
 
     /// The refusal for a body of more than `limit` bytes.
     static func bodyTooLarge(_ limit: Int) -> APIRefusal {
-        APIRefusal(.tooLarge, cause: "The request's body is larger than \(limit) bytes.", cure: "Send less data.")
+        APIRefusal(.tooLarge, cause: "The request's body is larger than \(limit) bytes.", remedy: "Send less data.")
     }
 
     static let bodyTooSlow = APIRefusal(
-        .tooSlow, cause: "The request's body did not arrive within \(SentenceText.span(APILimits.bodyPatience)).",
-        cure: "Check the network connection, then try again.")
+        .tooSlow, cause: "The request's body did not arrive within \(SentenceText.span(APILimits.bodyTimeout)).",
+        remedy: "Check the network connection, then try again.")
 
     /// The refusal for a body with another `Content-Type` than the route accepts.
     static func wrongMediaType(_ mediaType: String, _ expected: String = Route.json) -> APIRefusal {
         let accepted = expected == Route.json ? "JSON" : expected
         return APIRefusal(
             .unsupportedMediaType, cause: "The request's body has the type \(shown(mediaType)), but only \(accepted) is accepted.",
-            cure: "Send \(words(for: expected)).")
+            remedy: "Send \(words(for: expected)).")
     }
 
     /// A body with this type, for an advice.

@@ -49,7 +49,7 @@ package struct APIReply: Sendable {
     /// Creates an answer with a JSON document and the state that it reflects. If the shown object has a version, the answer has an entity
     /// tag.
     static func json(
-        _ document: some Encodable, answer: AnswerReflection, version: LogIndex?, status: Int, headers: [Header]
+        _ document: some Encodable, meta answer: ResponseMeta, version: LogIndex?, status: Int, headers: [Header]
     ) -> APIReply {
         encoding(document) { bytes in
             var headers = [Header("Content-Type", "application/json")] + headers
@@ -88,12 +88,12 @@ package struct APIReply: Sendable {
             ]
         }
         if refusal.problem.kind == .unauthenticated { headers.append(Header("WWW-Authenticate", "Bearer")) }
-        if let answer = refusal.problem.answer { headers += Self.headers(of: answer) }
+        if let answer = refusal.problem.meta { headers += Self.headers(of: answer) }
         self = .json(refusal.problem, status: refusal.problem.status, headers: headers, mediaType: ProblemDocument.mediaType)
     }
 
     /// The header fields of all answers with pool state.
-    static func headers(of answer: AnswerReflection) -> [Header] {
+    static func headers(of answer: ResponseMeta) -> [Header] {
         [
             Header(APIHeader.master, answer.master ?? ""), Header(APIHeader.term, String(answer.term)),
             Header(APIHeader.index, String(answer.index)),

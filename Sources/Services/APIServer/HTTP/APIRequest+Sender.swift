@@ -41,12 +41,12 @@ extension NamedTexts {
 
 extension APIRefusal {
     fileprivate static func foreignPage(_ cause: String) -> APIRefusal {
-        APIRefusal(.forbidden, cause: cause, cure: "Use the web UI of this server, or `ovm`.")
+        APIRefusal(.forbidden, cause: cause, remedy: "Use the web UI of this server, or `ovm`.")
     }
 
     /// The refusal for a body without `Content-Type`.
     fileprivate static func withoutMediaType(_ expected: String) -> APIRefusal {
         APIRefusal(
-            .unsupportedMediaType, cause: "The request has a body, but no Content-Type.", cure: "Send \(words(for: expected)).")
+            .unsupportedMediaType, cause: "The request has a body, but no Content-Type.", remedy: "Send \(words(for: expected)).")
     }
 }

@@ -169,7 +169,7 @@ package struct APIRequest: Sendable {
         guard reason.utf8.count <= APILimits.reasonBytes else {
             throw APIRefusal(
                 .tooLarge, cause: "The reason is longer than \(APILimits.reasonBytes) bytes.",
-                cure: "Shorten the reason (`--reason`, or the header \(APIHeader.reason)).")
+                remedy: "Shorten the reason (`--reason`, or the header \(APIHeader.reason)).")
         }
         return reason
     }

@@ -141,7 +141,7 @@ private enum BodyReading {
             return try await withThrowingTaskGroup(of: [UInt8].self) { group in
                 group.addTask { try await read(body, atMost: limit) }
                 group.addTask {
-                    try await Task.sleep(for: APILimits.bodyPatience)
+                    try await Task.sleep(for: APILimits.bodyTimeout)
                     throw End.tooSlow
                 }
                 defer { group.cancelAll() }
@@ -156,7 +156,7 @@ private enum BodyReading {
         }
     }
 
-    static let incomplete = APIRefusal(.badRequest, cause: "The request's body is incomplete.", cure: "Send the request again.")
+    static let incomplete = APIRefusal(.badRequest, cause: "The request's body is incomplete.", remedy: "Send the request again.")
 
     private static func read(_ body: RequestBody, atMost limit: Int) async throws -> [UInt8] {
         var bytes: [UInt8] = []

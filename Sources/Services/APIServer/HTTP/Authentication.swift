@@ -36,12 +36,12 @@ extension PoolState {
         case .nothing:
             throw APIRefusal(
                 .unauthenticated, cause: "The request has no credential.",
-                cure: "Send the header `Authorization: Bearer TOKEN`, or connect with a certificate that the pool knows.")
+                remedy: "Send the header `Authorization: Bearer TOKEN`, or connect with a certificate that the pool knows.")
         case .bearer(let secret):
             guard let known = account(withToken: secret), !known.token.hasExpired(at: max(poolTime, now)) else {
                 throw APIRefusal(
                     .unauthenticated, cause: "Your login session or token has expired or is unknown.",
-                    cure: "Log in again with `ovm login`, or ask an administrator for a new token: `ovm account rotate-token NAME`.")
+                    remedy: "Log in again with `ovm login`, or ask an administrator for a new token: `ovm account rotate-token NAME`.")
             }
             return try caller(known.account, known.token, at: now)
         case .certificate(.server(_, let number), let key):
@@ -49,7 +49,7 @@ extension PoolState {
                 throw APIRefusal(
                     .unauthenticated,
                     cause: "Your client certificate belongs to a server that is not in this pool.",
-                    cure: "Join that server to the pool again, or log in with an account: `ovm login`.")
+                    remedy: "Join that server to the pool again, or log in with an account: `ovm login`.")
             }
             return .server(server.id)
         case .certificate(.operator(_, let name), let key):
@@ -57,7 +57,7 @@ extension PoolState {
                 throw APIRefusal(
                     .unauthenticated,
                     cause: "This pool does not accept your client certificate (issued to \(name)).",
-                    cure: "Log in with a password instead: `ovm login`.")
+                    remedy: "Log in with a password instead: `ovm login`.")
             }
             return try caller(known, nil, at: now)
         }
@@ -92,7 +92,7 @@ extension ShownCredential {
         let parts = authorization.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: true)
         guard parts.count == 2, parts[0].lowercased() == "bearer" else {
             throw APIRefusal(
-                .unauthenticated, cause: "The Authorization header has no bearer token.", cure: "Send `Authorization: Bearer TOKEN`.")
+                .unauthenticated, cause: "The Authorization header has no bearer token.", remedy: "Send `Authorization: Bearer TOKEN`.")
         }
         self = .bearer(SHA256Digest(of: Array(parts[1].drop { $0 == " " }.utf8)))
     }

@@ -26,7 +26,7 @@ final class ConnectionGuard: ChannelDuplexHandler {
     /// The identity in the client's certificate; nil without a certificate.
     private(set) var peer: PeerIdentity?
     /// The seat of this connection; nil after its caller is known.
-    private var seat: ConnectionSeat?
+    private var permit: ConnectionPermit?
     private var context: ChannelHandlerContext?
     /// The time at which the connection is closed; nil if nothing is expected from the client.
     private var deadline: NIODeadline?
@@ -39,14 +39,14 @@ final class ConnectionGuard: ChannelDuplexHandler {
     private var hasHeadBegun = false
     private var isSecure = false
 
-    init(_ seat: ConnectionSeat? = nil) { self.seat = seat }
+    init(_ permit: ConnectionPermit? = nil) { self.permit = permit }
 
     /// Starts the time limit for the first request. It is as short as for a head that has begun, because a new client should have a
     /// request.
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         isWithinHead = true
-        expect(within: APILimits.headPatience)
+        expect(within: APILimits.headTimeout)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
@@ -64,7 +64,7 @@ final class ConnectionGuard: ChannelDuplexHandler {
             hasHeadBegun = true
             if !isWithinHead {
                 isWithinHead = true
-                expect(within: APILimits.headPatience)
+                expect(within: APILimits.headTimeout)
             }
         }
         context.fireChannelRead(data)
@@ -76,7 +76,7 @@ final class ConnectionGuard: ChannelDuplexHandler {
         readingDeadline =
             context.channel.isWritable
             ? nil
-            : context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(APILimits.readPatience)) { self.giveUp(context) }
+            : context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(APILimits.readTimeout)) { self.giveUp(context) }
         context.fireChannelWritabilityChanged()
     }
 
@@ -95,8 +95,8 @@ final class ConnectionGuard: ChannelDuplexHandler {
         }
         switch phase {
         case .requestBegan: requestBegan()
-        case .callerKnown(let caller): if seat?.recognise(caller) == true { seat = nil }
-        case .partExpected: expect(within: APILimits.uploadPartPatience)
+        case .callerKnown(let caller): if permit?.recognise(caller) == true { permit = nil }
+        case .partExpected: expect(within: APILimits.uploadPartTimeout)
         case .partArrived: deadline = nil
         case .requestEnded: requestEnded()
         }
@@ -109,13 +109,13 @@ final class ConnectionGuard: ChannelDuplexHandler {
         isWithinHead = false
         hasHeadBegun = false
         deadline = nil
-        seat?.setAnswering(true)
+        permit?.setAnswering(true)
     }
 
     func requestEnded() {
         isAnswering = false
-        seat?.setAnswering(false)
-        expect(within: APILimits.idlePatience)
+        permit?.setAnswering(false)
+        expect(within: APILimits.idleTimeout)
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
@@ -129,16 +129,16 @@ final class ConnectionGuard: ChannelDuplexHandler {
     }
 
     /// Starts a time limit. Single bytes do not extend it: the whole head must arrive in time.
-    private func expect(within patience: Duration) {
+    private func expect(within timeout: Duration) {
         guard let context else { return }
-        deadline = context.eventLoop.now + TimeAmount(patience)
+        deadline = context.eventLoop.now + TimeAmount(timeout)
         if look == nil { scheduleLook(context) }
     }
 
     /// Schedules the next check. The time limit for a head is the shortest one, so this check is never too late for another limit.
     private func scheduleLook(_ context: ChannelHandlerContext) {
         guard let deadline else { return }
-        let wait = min(deadline - context.eventLoop.now, TimeAmount(APILimits.headPatience))
+        let wait = min(deadline - context.eventLoop.now, TimeAmount(APILimits.headTimeout))
         look = context.eventLoop.assumeIsolated().scheduleTask(in: wait) {
             self.look = nil
             guard let deadline = self.deadline else { return }
@@ -164,14 +164,14 @@ final class ConnectionGuard: ChannelDuplexHandler {
     private static func badHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
         let refusal = APIRefusal(
             .badRequest, cause: "The request is not valid HTTP/1.1, or its headers are larger than \(APILimits.headerBytes) bytes.",
-            cure: "Check the format of the request and the size of its headers.")
+            remedy: "Check the format of the request and the size of its headers.")
         return text(of: refusal, "400 Bad Request", allocator)
     }
 
     private static func slowHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
         let refusal = APIRefusal(
-            .tooSlow, cause: "The request's headers did not arrive within \(SentenceText.span(APILimits.headPatience)).",
-            cure: "Check the network connection, then try again.")
+            .tooSlow, cause: "The request's headers did not arrive within \(SentenceText.span(APILimits.headTimeout)).",
+            remedy: "Check the network connection, then try again.")
         return text(of: refusal, "408 Request Timeout", allocator)
     }
 

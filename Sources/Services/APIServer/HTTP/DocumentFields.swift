@@ -18,7 +18,7 @@ struct DocumentFields: Hashable, Sendable {
             // Our own documents can always be encoded.
             throw APIRefusal(
                 .internalError, cause: "The server cannot handle the request because of an internal error.",
-                cure: "Report this as a bug in ovm, and attach the agent's log.")
+                remedy: "Report this as a bug in ovm, and attach the agent's log.")
         }
     }
 

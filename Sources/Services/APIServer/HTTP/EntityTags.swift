@@ -127,19 +127,19 @@ extension PoolAPI {
         guard let subject = request.subject else {
             throw APIRefusal(
                 .badRequest, cause: "\(request.method) \(APIRefusal.shown(request.path)) does not support If-Match.",
-                cure: "Omit If-Match.")
+                remedy: "Omit If-Match.")
         }
         guard let tags = EntityTags(text) else {
             throw APIRefusal(
                 .badRequest, cause: "The If-Match header is not valid.",
-                cure: "Use * or the ETag of an earlier answer, including its double quotes.")
+                remedy: "Use * or the ETag of an earlier answer, including its double quotes.")
         }
         guard case .these(let known) = tags else { return nil }
         let versions = known.compactMap { EntityTags.version(in: $0) }
         guard let first = versions.first else {
             throw APIRefusal(
                 .preconditionFailed, cause: "The If-Match header does not contain a valid ETag.",
-                cure: "Read the object again, and send its ETag.")
+                remedy: "Read the object again, and send its ETag.")
         }
         guard versions.count > 1 else { return first }
         let present = try await look(request, .linearizable) { state, _ throws(APIRefusal) in state.version(of: subject) }.document
@@ -152,7 +152,7 @@ extension PoolAPI {
         guard let tags = EntityTags(text) else {
             throw APIRefusal(
                 .badRequest, cause: "The If-None-Match header is not valid.",
-                cure: "Use * or the ETag of an earlier answer, including its double quotes.")
+                remedy: "Use * or the ETag of an earlier answer, including its double quotes.")
         }
         guard reply.status == 200, let field = reply.headers.first(where: { $0.name == APIHeader.entityTag }) else { return nil }
         guard tags.match(String(field.value.dropFirst().dropLast())) else { return nil }

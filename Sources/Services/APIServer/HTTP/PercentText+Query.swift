@@ -11,7 +11,7 @@ extension PercentText {
             }
             guard values.updateValue(value, forKey: name) == nil else {
                 throw APIRefusal(
-                    .badRequest, cause: "The query has the parameter \(APIRefusal.shown(name)) twice.", cure: "Send each parameter once.")
+                    .badRequest, cause: "The query has the parameter \(APIRefusal.shown(name)) twice.", remedy: "Send each parameter once.")
             }
         }
         return values

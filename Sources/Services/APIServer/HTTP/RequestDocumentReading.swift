@@ -5,7 +5,7 @@ import FoundationEssentials
 enum RequestDocumentReading {
     static func read<Document: Codable>(_ type: Document.Type, from bytes: [UInt8]) throws(APIRefusal) -> Document {
         guard String(validating: bytes, as: UTF8.self) != nil else {
-            throw APIRefusal(.badRequest, cause: "The request's body is not UTF-8.", cure: "Send JSON in UTF-8.")
+            throw APIRefusal(.badRequest, cause: "The request's body is not UTF-8.", remedy: "Send JSON in UTF-8.")
         }
         // Most values of tags are plain texts and need no decoder.
         if let text = plainText(bytes) as? Document { return text }
@@ -17,13 +17,13 @@ enum RequestDocumentReading {
             if let unknown = try unknownKeys(in: data, besidesThoseOf: document).first {
                 throw APIRefusal(
                     .badRequest, cause: "The request's body has the unknown key \(APIRefusal.shown(unknown)).",
-                    cure: "See /openapi.json for the valid keys.")
+                    remedy: "See /openapi.json for the valid keys.")
             }
             return document
         } catch let refusal as APIRefusal {
             throw refusal
         } catch {
-            throw APIRefusal(.badRequest, cause: cause(of: error), cure: "See /openapi.json for the format of the request.")
+            throw APIRefusal(.badRequest, cause: cause(of: error), remedy: "See /openapi.json for the format of the request.")
         }
     }
 

@@ -177,13 +177,14 @@ struct RouteTable: Sendable {
     static func unknownName(_ name: String, _ method: String, _ pattern: String, known: [String]) -> APIRefusal {
         APIRefusal(
             .badRequest, cause: "\(method) \(pattern) has no query parameter \(APIRefusal.shown(name)).",
-            cure: known.isEmpty ? "Send the request without a query." : "Use only these parameters: \(known.joined(separator: ", ")).")
+            remedy: known.isEmpty ? "Send the request without a query." : "Use only these parameters: \(known.joined(separator: ", ")).")
     }
 
     private func refusal(of request: APIRequest, allowed: [String]) -> APIRefusal {
         guard !allowed.isEmpty else {
             return APIRefusal(
-                .notFound, cause: "There is nothing at \(APIRefusal.shown(request.path)).", cure: "See /openapi.json for the valid paths.")
+                .notFound, cause: "There is nothing at \(APIRefusal.shown(request.path)).", remedy: "See /openapi.json for the valid paths."
+            )
         }
         return Self.wrongMethod(request.method, request.path, allowed: allowed)
     }
@@ -191,7 +192,7 @@ struct RouteTable: Sendable {
     static func wrongMethod(_ method: String, _ path: String, allowed: [String]) -> APIRefusal {
         var refusal = APIRefusal(
             .methodNotAllowed, cause: "\(APIRefusal.shown(method)) is not allowed at \(APIRefusal.shown(path)).",
-            cure: "Use \(allowed.joined(separator: " or ")).")
+            remedy: "Use \(allowed.joined(separator: " or ")).")
         refusal.allowedMethods = allowed
         return refusal
     }

@@ -11,7 +11,7 @@ struct SecureHTTPChannel: ServerChildChannel {
 
     let http: HTTP1Channel
     let tls: CurrentTLSContext
-    let gates: ClientGates
+    let rateLimiter: ClientRateLimiter
 
     /// The error for a connection over the limit, which was closed.
     struct ConnectionRefused: Error {}
@@ -19,17 +19,17 @@ struct SecureHTTPChannel: ServerChildChannel {
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
         let now = MonotonicInstant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds))
         let address = ClientAddress(channel.remoteAddress)
-        guard let seat = gates.enter(address, at: now, close: { channel.close(promise: nil) }) else {
+        guard let permit = rateLimiter.enter(address, at: now, close: { channel.close(promise: nil) }) else {
             // The connection is closed before TLS starts, because this must cost less than connecting.
             return channel.close().flatMapThrowing { throw ConnectionRefused() }
         }
-        channel.closeFuture.whenComplete { _ in seat.leave() }
+        channel.closeFuture.whenComplete { _ in permit.leave() }
         return channel.eventLoop.makeCompletedFuture {
             // An upload needs half as many reads with a larger buffer.
             try channel.syncOptions?.setOption(
                 .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 2_048, maximum: 131_072))
             let pipeline = channel.pipeline.syncOperations
-            try pipeline.addHandlers([tls.context.makeHandler(.accepting), ConnectionGuard(seat)])
+            try pipeline.addHandlers([tls.context.makeHandler(.accepting), ConnectionGuard(permit)])
         }.flatMap { http.setup(channel: channel, logger: logger) }.map { value in
 
             // A server that ends discards connections that it has accepted but not served yet. NIO ends the process if the writer of an
@@ -60,6 +60,6 @@ extension SecureHTTPChannel {
                 try await responder.respond(to: request, writer, on: channel)
                 try await channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestEnded)
             }, configuration: Self.configuration)
-        self.init(http: http, tls: tls, gates: responder.service.gates)
+        self.init(http: http, tls: tls, rateLimiter: responder.service.rateLimiter)
     }
 }

@@ -8,10 +8,10 @@ import PoolStateMachine
 struct LiveFeed: Sendable {
     let service: PoolAPI
     let request: APIRequest
-    let sight: Sight
+    let visibility: Visibility
     /// The log index that the client knows. 0 if it knows nothing.
     let since: LogIndex
-    let seat: EventStreamSeats.Ticket
+    let permit: ConcurrencyLimit.Ticket
 
     enum Wake: Sendable {
         /// Log entries were applied. More will probably follow at once.
@@ -32,16 +32,16 @@ struct LiveFeed: Sendable {
     /// Writes changes until the client disconnects or its rights change, or until the agent or the server stops.
     @concurrent func run(into sink: inout any TextSink) async throws {
         // The seat expired before the stream began. The client reconnects immediately.
-        guard await service.watchSeats.take(seat) else { return }
-        let mirror = await service.mirrors.join(sight)
+        guard await service.watchLimit.take(permit) else { return }
+        let mirror = await service.mirrors.join(visibility)
         let result: Result<Void, any Error>
         do {
             result = .success(try await watch(mirror, &sink))
         } catch {
             result = .failure(error)
         }
-        await service.mirrors.leave(sight)
-        await service.watchSeats.leave(seat)
+        await service.mirrors.leave(visibility)
+        await service.watchLimit.leave(permit)
         try result.get()
     }
 
@@ -77,7 +77,7 @@ struct LiveFeed: Sendable {
             case .versions: break
             case .comparison:
                 do throws(ArchiveRefusal) {
-                    former = try await service.pool.span(from: since, through: since, seenBy: sight).before
+                    former = try await service.pool.span(from: since, through: since, seenBy: visibility).before
                 } catch {
                     return nil
                 }

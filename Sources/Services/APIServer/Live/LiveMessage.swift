@@ -45,7 +45,7 @@ struct LiveContent: Encodable, Sendable {
         repositories = documents.repositories.documents(after: .zero)
         templates = documents.templates.documents(after: .zero)
         pool = documents.pool
-        machines = documents.machines.documents(after: index) { $0.obstacle != nil }
+        machines = documents.machines.documents(after: index) { $0.blockedReason != nil }
         tasks = documents.tasks.documents(after: index) { !$0.hasEnded }
         volumes = documents.volumes.documents(after: index) { $0.task != nil }
         if let former {
@@ -94,7 +94,7 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
     }
 
     private enum Key: String, CodingKey {
-        case id, name, authority, formatVersion, settings, servers, machines, capacity, free, obstacles
+        case id, name, authority, formatVersion, settings, servers, machines, capacity, free, blockedReasons
     }
 
     func encode(to encoder: any Encoder) throws {
@@ -108,7 +108,7 @@ struct LivePoolDocument: Encodable, Equatable, Sendable {
         try members.encode(pool.machines, forKey: .machines)
         try members.encode(pool.capacity, forKey: .capacity)
         try members.encode(pool.free, forKey: .free)
-        try members.encodeIfPresent(pool.obstacles, forKey: .obstacles)
+        try members.encodeIfPresent(pool.blockedReasons, forKey: .blockedReasons)
     }
 }
 

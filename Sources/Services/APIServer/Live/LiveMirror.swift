@@ -81,19 +81,19 @@ actor LiveMirror {
 
 /// The mirrors of this server. A mirror exists as long as a stream uses it.
 actor LiveMirrors {
-    private var mirrors: [Sight: (mirror: LiveMirror, streams: Int)] = [:]
+    private var mirrors: [Visibility: (mirror: LiveMirror, streams: Int)] = [:]
 
     var count: Int { mirrors.count }
 
     /// Returns the mirror for readers with this sight. Each call needs a call of `leave`.
-    func join(_ sight: Sight) -> LiveMirror {
-        let mirror = mirrors[sight]?.mirror ?? LiveMirror()
-        mirrors[sight] = (mirror, (mirrors[sight]?.streams ?? 0) + 1)
+    func join(_ visibility: Visibility) -> LiveMirror {
+        let mirror = mirrors[visibility]?.mirror ?? LiveMirror()
+        mirrors[visibility] = (mirror, (mirrors[visibility]?.streams ?? 0) + 1)
         return mirror
     }
 
-    func leave(_ sight: Sight) {
-        guard let (mirror, streams) = mirrors[sight] else { return }
-        mirrors[sight] = streams > 1 ? (mirror, streams - 1) : nil
+    func leave(_ visibility: Visibility) {
+        guard let (mirror, streams) = mirrors[visibility] else { return }
+        mirrors[visibility] = streams > 1 ? (mirror, streams - 1) : nil
     }
 }

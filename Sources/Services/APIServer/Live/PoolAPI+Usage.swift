@@ -24,12 +24,12 @@ extension PoolAPI {
         // Another server asks for its own users, and has counted them.
         guard case .operator = caller else { return try await usage(for: request) }
         // A request goes on after its client has disconnected, so without a limit a client could begin any number.
-        let seat = try await keepSeat(
-            among: usageSeats, for: caller, "simultaneous requests for usage statistics", cure: "Try again shortly.")
-        _ = await usageSeats.take(seat)
+        let permit = try await keepPermit(
+            among: usageLimit, for: caller, "simultaneous requests for usage statistics", remedy: "Try again shortly.")
+        _ = await usageLimit.take(permit)
         let result: Result<APIReply, APIRefusal>
         do throws(APIRefusal) { result = .success(try await usage(for: request)) } catch { result = .failure(error) }
-        await usageSeats.leave(seat)
+        await usageLimit.leave(permit)
         return try result.get()
     }
 
@@ -55,13 +55,13 @@ extension PoolAPI {
             let isMachine = question.machine != nil
             sum.add(usage, weights: (isMachine ? 1 : Double(server.processors), isMachine ? 1 : Double(server.memory)))
         }
-        return .json(sum.document(missing: missing.sorted()), headers: APIReply.headers(of: read.answer))
+        return .json(sum.document(missing: missing.sorted()), headers: APIReply.headers(of: read.meta))
     }
 
     static func withoutUsage(of server: String) -> APIRefusal {
         var refusal = APIRefusal(
             .notReady, cause: "Server \(server) does not answer, and no other server has the requested usage statistics.",
-            cure: "Check the agent on \(server): `systemctl status ovm-agent`. Then try again.")
+            remedy: "Check the agent on \(server): `systemctl status ovm-agent`. Then try again.")
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
         return refusal
     }
@@ -107,7 +107,7 @@ struct UsagePeriod: Hashable, Sendable {
         guard length <= UsageHistory.day || step >= UsageHistory.longStep else {
             throw APIRefusal(
                 .badRequest, cause: "`step` cannot be \(step)s if the time range is longer than 24 hours.",
-                cure: "Set `step` to \(UsageHistory.longStep)s or more.")
+                remedy: "Set `step` to \(UsageHistory.longStep)s or more.")
         }
         let end = now.milliseconds / 1_000
         start = max(0, end - length) / step * step

@@ -29,11 +29,11 @@ extension PoolAPI {
         if since > .zero, await pool.catchUp(from: since) == .nothing { throw Self.unwatchable(since) }
         let headers =
             [APIReply.Header("Content-Type", "text/event-stream"), APIReply.Header("Cache-Control", "no-store")]
-            + APIReply.headers(of: read.answer) + Self.headers(ofAge: read.age, .stale)
+            + APIReply.headers(of: read.meta) + Self.headers(ofAge: read.age, .stale)
         // A stream has only a body, so a HEAD request needs no seat.
         guard request.method == "GET" else { return APIReply(status: 200, headers: headers, content: .bytes([])) }
-        let seat = try await keepSeat(among: watchSeats, for: reader.caller, "open connections for live updates")
-        let feed = LiveFeed(service: self, request: request, sight: reader.sight, since: since, seat: seat)
+        let permit = try await keepPermit(among: watchLimit, for: reader.caller, "open connections for live updates")
+        let feed = LiveFeed(service: self, request: request, visibility: reader.visibility, since: since, permit: permit)
         return APIReply(
             status: 200, headers: headers,
             content: .stream { sink in
@@ -44,7 +44,7 @@ extension PoolAPI {
     static func unwatchable(_ index: LogIndex) -> APIRefusal {
         APIRefusal(
             .gone, cause: "This server cannot list all changes since index \(index).",
-            cure:
+            remedy:
                 """
                 Read the current state again, for example with GET /v1/vms. Then start a new watch with `since` set to the index in that \
                 response. If you read the state with several requests, use the lowest index in their responses.

@@ -71,7 +71,7 @@ extension PoolAPI {
 
 extension APIRequest {
     /// The machines that the caller may use. Only their vm.cfg is shown with its passwords, because these open the machine's screen.
-    var usable: Sight { reader?.usable ?? .nothing }
+    var usable: Visibility { reader?.usable ?? .nothing }
 }
 
 extension MachineDocument {

@@ -35,7 +35,7 @@ struct MachineReading: Hashable, Sendable {
             throw APIRefusal(
                 .tooLarge,
                 cause: "A configuration can have at most \(APILimits.configurationBytes) bytes, but this one has \(text.utf8.count).",
-                cure: "Check that you sent the right file, or shorten the vm.cfg.")
+                remedy: "Check that you sent the right file, or shorten the vm.cfg.")
         }
         do {
             return try DomainConfigurationText.parse(text, file: "vm.cfg")
@@ -43,7 +43,7 @@ struct MachineReading: Hashable, Sendable {
             var refusal = APIRefusal(
                 .badConfiguration,
                 cause: "The configuration has an error in line \(error.line), column \(error.column). \(error.cause)",
-                cure: error.cure)
+                remedy: error.remedy)
             refusal.problem.line = error.line
             refusal.problem.column = error.column
             throw refusal
@@ -63,7 +63,7 @@ struct MachineReading: Hashable, Sendable {
             throw APIRefusal(
                 .badConfiguration,
                 cause: "The name \(APIRefusal.shown(configured)) in the configuration is not valid.",
-                cure: "Write \(expectedName). Or give a valid name on the command line: `ovm vm create NAME -f FILE`.")
+                remedy: "Write \(expectedName). Or give a valid name on the command line: `ovm vm create NAME -f FILE`.")
         }
         return name
     }
@@ -75,7 +75,7 @@ struct MachineReading: Hashable, Sendable {
             guard (1...fastestRate).contains(rate) else {
                 throw APIRefusal(
                     .badConfiguration, cause: "A network interface in the configuration has an invalid rate.",
-                    cure: "Set `rate` to a value between 1Kb/s and \(fastestRate / 1_000_000)Gb/s.")
+                    remedy: "Set `rate` to a value between 1Kb/s and \(fastestRate / 1_000_000)Gb/s.")
             }
             interfaces.append(
                 InterfaceRequirement(

@@ -15,23 +15,23 @@ extension MachineDocument {
             requirements: RequirementsDocument(machine.requirements), preferredServers: machine.preferredServers.map { state.name(of: $0) },
             tagCount: machine.tags.count, task: machine.task?.number, configuration: isComplete ? machine.configuration : nil,
             operations: state.allowedOperations(of: machine).map(\.rawValue),
-            seenOn: sightings.isEmpty ? nil : sightings.map { SightingDocument(server: $0.name.text, domain: $0.domain) },
+            unmanagedDomains: sightings.isEmpty ? nil : sightings.map { MachineCopyDocument(server: $0.name.text, domain: $0.domain) },
             rules: isComplete ? state.rules(of: machine).map(\.definition.name.text) : nil,
-            image: (machine.image ?? machine.placement?.image).map { ImageDocument($0, state) },
+            savedState: (machine.savedState ?? machine.placement?.savedState).map { SavedStateDocument($0, state) },
             suspendsTo: isComplete && machine.allowedOperations.contains(.suspend)
-                ? state.suspensionTarget(of: machine).map { ImageDocument($0, state) } : nil,
+                ? state.suspensionTarget(of: machine).map { SavedStateDocument($0, state) } : nil,
             migration: machine.migration.map {
                 MigrationDocument(to: state.name(of: $0.target), isLive: $0.isLive, bandwidthMiB: $0.bandwidth)
             }, leftoversOn: machine.leftovers.isEmpty ? nil : machine.leftovers.map { state.name(of: $0.server) },
             autostart: machine.autostart.isOn, startOrder: machine.autostart.order,
-            startDelaySeconds: Int(machine.autostart.delay.components.seconds), obstacle: state.obstacle(toStarting: machine),
+            startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: state.blockedReason(toStarting: machine),
             locked: machine.isLocked, owner: state.ownerName(of: machine), group: machine.group.flatMap { state.groups[$0]?.name.text })
     }
 }
 
-extension ImageDocument {
-    init(_ image: SuspendedImage, _ state: PoolView) {
-        self.init(server: state.name(of: image.server), sharedRoot: image.root)
+extension SavedStateDocument {
+    init(_ savedState: SavedState, _ state: PoolView) {
+        self.init(server: state.name(of: savedState.server), sharedRoot: savedState.root)
     }
 }
 

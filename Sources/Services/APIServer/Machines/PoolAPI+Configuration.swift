@@ -63,12 +63,12 @@ extension PoolAPI {
         guard text.utf8.count <= descriptionBytes else {
             throw APIRefusal(
                 .tooLarge, cause: "A description can have at most \(descriptionBytes) bytes, but this one has \(text.utf8.count).",
-                cure: "Shorten the description.")
+                remedy: "Shorten the description.")
         }
         guard !text.unicodeScalars.contains(where: { $0.value < 0x20 || $0.value == 0x7F }) else {
             throw APIRefusal(
                 .badRequest, cause: "The description contains a line break, a tab or another control character.",
-                cure: "Use one line of plain text.")
+                remedy: "Use one line of plain text.")
         }
     }
 
@@ -115,12 +115,12 @@ extension PoolAPI {
         guard settings.name == former.name || settings.name == machine.name.text else {
             throw APIRefusal(
                 .badConfiguration, cause: "You cannot rename a virtual machine by editing its vm.cfg.",
-                cure: "Keep name = \"\(former.name)\" in the vm.cfg. To rename the machine, run `ovm vm rename \(machine.name) NAME`.")
+                remedy: "Keep name = \"\(former.name)\" in the vm.cfg. To rename the machine, run `ovm vm rename \(machine.name) NAME`.")
         }
         guard let uuid = settings.uuid, uuid != machine.uuid.description else { return }
         throw APIRefusal(
             .badConfiguration, cause: "You cannot change `uuid` in the vm.cfg of an existing virtual machine.",
-            cure: "Keep uuid = \"\(machine.uuid)\", or delete the line.")
+            remedy: "Keep uuid = \"\(machine.uuid)\", or delete the line.")
     }
 
     private static func checkMaximum(_ wanted: ChangeMachineRequest, of machine: VirtualMachine) throws(APIRefusal) {
@@ -129,13 +129,13 @@ extension PoolAPI {
         if let maximum = wanted.maximumMemoryMiB, maximum < memory {
             throw APIRefusal(
                 .conflict, cause: "The virtual machine's memory (\(memory) MiB) would exceed its maximum memory (\(maximum) MiB).",
-                cure: "Choose a higher maximum, or less memory.")
+                remedy: "Choose a higher maximum, or less memory.")
         }
         let processors = wanted.virtualCPUs ?? needs.virtualCPUs
         if let maximum = wanted.maximumVirtualCPUs, maximum < processors {
             throw APIRefusal(
                 .conflict, cause: "The virtual machine's number of virtual CPUs (\(processors)) would exceed its maximum (\(maximum)).",
-                cure: "Choose a higher maximum, or fewer virtual CPUs.")
+                remedy: "Choose a higher maximum, or fewer virtual CPUs.")
         }
     }
 
@@ -164,7 +164,7 @@ extension PoolAPI {
             throw APIRefusal(
                 .badConfiguration,
                 cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
-                cure: "\(error.cure) To edit the vm.cfg, use `ovm vm edit`.")
+                remedy: "\(error.remedy) To edit the vm.cfg, use `ovm vm edit`.")
         }
     }
 }

@@ -23,7 +23,7 @@ extension PoolAPI {
         guard !wanted.path.isEmpty else {
             throw APIRefusal(
                 .badRequest, cause: "The request names no ISO file.",
-                cure: "Send the path of an ISO file. To eject a CD, use the HTTP method DELETE.")
+                remedy: "Send the path of an ISO file. To eject a CD, use the HTTP method DELETE.")
         }
         return try await changeDevice(
             .insertMedium, .insertMedium(target: wanted.path, drive: request.parameter("device")), request, body: body)
@@ -90,7 +90,7 @@ extension PoolAPI {
         of machine: VirtualMachine?, _ kind: DeviceChangeKind, _ edit: DeviceEdit, isForced: Bool, _ review: HypervisorReview
     ) throws(APIRefusal) -> DeviceChange {
         guard let machine else {
-            throw APIRefusal(.notFound, cause: "There is no such virtual machine.", cure: "List the virtual machines with GET /v1/vms.")
+            throw APIRefusal(.notFound, cause: "There is no such virtual machine.", remedy: "List the virtual machines with GET /v1/vms.")
         }
         let edited: EditedConfiguration
         let hostSettings: [String]
@@ -117,7 +117,7 @@ extension PoolAPI {
             throw DeviceEditRefusal(
                 kind: .malformed,
                 cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
-                cure: "\(error.cure) To edit the vm.cfg, use `ovm vm edit`.")
+                remedy: "\(error.remedy) To edit the vm.cfg, use `ovm vm edit`.")
         }
     }
 
@@ -137,6 +137,6 @@ extension APIRefusal {
             case .taken: .conflict
             case .absent: .notFound
             }
-        self.init(kind, cause: refusal.cause, cure: refusal.cure)
+        self.init(kind, cause: refusal.cause, remedy: refusal.remedy)
     }
 }

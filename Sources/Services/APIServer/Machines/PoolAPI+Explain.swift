@@ -15,11 +15,11 @@ extension PoolAPI {
             let without = try state.servers(named: without)
             let decision = state.decidePlacement(for: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)
             var explanation = ExplanationDocument(machine, decision)
-            explanation.obstacle =
+            explanation.blockedReason =
                 state.refusalOfStart(of: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)?.message
             // Advice for an imagined size or pool would change the real machine without need.
             let isReal = without.isEmpty && memory == nil && virtualCPUs == nil
-            if isReal, explanation.obstacle == nil { explanation.cure = state.cure(of: decision, for: machine) }
+            if isReal, explanation.blockedReason == nil { explanation.remedy = state.remedy(of: decision, for: machine) }
             return explanation
         }
     }

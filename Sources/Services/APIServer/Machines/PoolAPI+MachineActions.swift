@@ -18,13 +18,13 @@ extension PoolAPI {
     }
 
     private func end(
-        _ request: APIRequest, _ operation: (EndManner) -> MachineRequest
+        _ request: APIRequest, _ operation: (ShutdownMode) -> MachineRequest
     ) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let wanted = body.isEmpty ? StopMachineRequest() : try RequestDocumentReading.read(StopMachineRequest.self, from: body)
         if let seconds = wanted.timeoutSeconds { try Self.check(seconds, "timeout in seconds", 1...86_400) }
-        let patience = wanted.timeoutSeconds.map { Duration.seconds($0) }
-        return try await beginTask(operation(EndManner(force: wanted.force ?? false, patience: patience)), request, body: body)
+        let timeout = wanted.timeoutSeconds.map { Duration.seconds($0) }
+        return try await beginTask(operation(ShutdownMode(force: wanted.force ?? false, timeout: timeout)), request, body: body)
     }
 
     func pauseMachine(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
@@ -61,13 +61,13 @@ extension PoolAPI {
         guard case .task(let id) = written.result else {
             throw APIRefusal(
                 .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",
-                cure: "Check the tasks with GET /v1/tasks.")
+                remedy: "Check the tasks with GET /v1/tasks.")
         }
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in
             TaskBegunDocument(task: TaskDocument(try state.task(atPath: id.description), state))
         }
         return .json(
-            Answered(read.document, answer: read.answer), status: 202,
-            headers: [APIReply.Header("Location", "/v1/tasks/\(id)")] + APIReply.headers(of: read.answer))
+            Answered(read.document, meta: read.meta), status: 202,
+            headers: [APIReply.Header("Location", "/v1/tasks/\(id)")] + APIReply.headers(of: read.meta))
     }
 }

@@ -58,8 +58,8 @@ extension PoolAPI {
                 task: state.taskMakingDisks(of: machine)?.number ?? state.unsuccessfulTask(of: written))
         }
         return .json(
-            Answered(made.document, answer: made.answer), status: 201,
-            headers: [APIReply.Header("Location", path)] + APIReply.headers(of: made.answer))
+            Answered(made.document, meta: made.meta), status: 201,
+            headers: [APIReply.Header("Location", path)] + APIReply.headers(of: made.meta))
     }
 
     func changeMachine(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
@@ -123,7 +123,7 @@ extension PoolAPI {
         let suffix = unit.map { " \($0)" } ?? ""
         throw APIRefusal(
             .badRequest, cause: "The \(what) must be \(limits)\(suffix), not \(value)\(suffix).",
-            cure: "Choose a \(range.lowerBound > value ? "higher" : "lower") value.")
+            remedy: "Choose a \(range.lowerBound > value ? "higher" : "lower") value.")
     }
 
     /// Checks a count. The arguments read as the sentence of the refusal: "A rule can list", `0...16`, "tags".
@@ -133,6 +133,6 @@ extension PoolAPI {
         let limits = isList ? "at most \(range.upperBound)" : "\(range.lowerBound) to \(range.upperBound)"
         throw APIRefusal(
             .badRequest, cause: "\(opening) \(limits) \(things), but the request has \(count).",
-            cure: isList ? "Choose fewer \(things)." : "Choose a number in this range.")
+            remedy: isList ? "Choose fewer \(things)." : "Choose a number in this range.")
     }
 }

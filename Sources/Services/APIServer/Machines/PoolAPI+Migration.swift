@@ -9,9 +9,9 @@ extension PoolAPI {
     func migrateMachine(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let body = try await request.body()
         let wanted = body.isEmpty ? MigrateMachineRequest() : try RequestDocumentReading.read(MigrateMachineRequest.self, from: body)
-        if let bandwidth = wanted.bandwidthMiB { try Self.check(bandwidth, "bandwidth", 1...MigrationWish.mostBandwidth, unit: "MiB/s") }
+        if let bandwidth = wanted.bandwidthMiB { try Self.check(bandwidth, "bandwidth", 1...MigrationRequest.mostBandwidth, unit: "MiB/s") }
         let target = try wanted.server.map { (name) throws(APIRefusal) in try Self.server(named: name) }
-        return try await beginTask(.migrate(MigrationWish(to: target, bandwidth: wanted.bandwidthMiB)), request, body: body)
+        return try await beginTask(.migrate(MigrationRequest(to: target, bandwidth: wanted.bandwidthMiB)), request, body: body)
     }
 
     /// Shows the expected result of a migration, and changes nothing.
@@ -32,10 +32,10 @@ extension PoolAPI {
             let explanation = ExplanationDocument(machine, outlook.decision)
             var check = MigrationCheckDocument(
                 machine: machine.name.text, from: state.name(of: placement.server), chosen: explanation.chosen, isLive: outlook.isLive,
-                obstacle: state.allowedOperations(of: machine).contains(.migrate)
+                blockedReason: state.allowedOperations(of: machine).contains(.migrate)
                     ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
                 servers: explanation.servers)
-            if check.obstacle == nil { check.cure = state.cure(of: outlook.decision, for: machine, target: target) }
+            if check.blockedReason == nil { check.remedy = state.remedy(of: outlook.decision, for: machine, target: target) }
             return check
         }
     }

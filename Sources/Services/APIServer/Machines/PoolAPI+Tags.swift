@@ -36,7 +36,7 @@ extension PoolAPI {
         guard value.utf8.count <= APILimits.tagValueBytes else {
             throw APIRefusal(
                 .tooLarge, cause: "A tag's value can have at most \(APILimits.tagValueBytes) bytes, but this one has \(value.utf8.count).",
-                cure: "Shorten the value.")
+                remedy: "Shorten the value.")
         }
         return try await write(.machine(try Self.machine(request), .putTag(key, value)), for: request, body: body) {
             _, _ throws(APIRefusal) in

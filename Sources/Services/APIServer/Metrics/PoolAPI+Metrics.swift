@@ -15,20 +15,20 @@ extension PoolAPI {
     /// metrics of its virtual machines.
     func showMetrics(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let reader = try await reader(of: request)
-        let sight = reader.caller.role == .monitor ? .everything : reader.sight
+        let visibility = reader.caller.role == .monitor ? .everything : reader.visibility
         // The other metrics do not wait for the hypervisor.
         async let usage = currentUsage()
         var tables: [MetricTable] = []
-        if sight == .everything {
+        if visibility == .everything {
             for source in monitoring.sources { tables += await source.metrics() }
             tables += [
-                MetricTable(APIMetrics.connections, gates.connections),
-                MetricTable(APIMetrics.refusedConnections, gates.refusedConnections),
+                MetricTable(APIMetrics.connections, rateLimiter.connections),
+                MetricTable(APIMetrics.refusedConnections, rateLimiter.refusedConnections),
                 MetricTable(APIMetrics.eventStreams, await streams.watched),
             ]
         }
         let used = await usage
-        switch await pool.read(.stale, seenBy: sight, { state, _ in state }) {
+        switch await pool.read(.stale, seenBy: visibility, { state, _ in state }) {
         case .value(let state, _):
             tables += PoolMetrics.tables(of: state)
             if monitoring.usage != nil { tables += UsageMetrics.tables(of: used, state) }

@@ -26,7 +26,7 @@ extension PoolAPI {
 
     /// Returns the reason why this server is not up to date; nil if it is.
     private func causeOfStaleness() async -> String? {
-        let (pool, patience) = (pool, readyPatience)
+        let (pool, timeout) = (pool, readyTimeout)
         return await withTaskGroup(of: String?.self) { group in
             group.addTask {
                 switch await pool.read(.linearizable, seenBy: .nothing, { _, _ in true }) {
@@ -36,11 +36,11 @@ extension PoolAPI {
             }
             group.addTask {
                 do {
-                    try await Task.sleep(for: patience)
+                    try await Task.sleep(for: timeout)
                 } catch {
                     return nil
                 }
-                return "it could not catch up with the Server Pool Master within \(SentenceText.span(patience))"
+                return "it could not catch up with the Server Pool Master within \(SentenceText.span(timeout))"
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil
@@ -51,7 +51,7 @@ extension PoolAPI {
     static func notReady(_ cause: String) -> APIRefusal {
         var refusal = APIRefusal(
             .noMaster, cause: "This server is not ready. \(SentenceText.of(cause))",
-            cure: "Use another server. If all servers report this, check the agents: `systemctl status ovm-agent`.")
+            remedy: "Use another server. If all servers report this, check the agents: `systemctl status ovm-agent`.")
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }

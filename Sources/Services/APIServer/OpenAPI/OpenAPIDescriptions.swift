@@ -27,13 +27,13 @@ extension OpenAPIDocument {
         """,
         "showSettings": """
         `voterLimit` is the maximum number of servers that vote in the election of the master. An unreachable voter is replaced after \
-        `voterReplacementSeconds`. Users may use the files in `releasedPaths` as disks. To change the settings only if nobody else has \
+        `voterReplacementSeconds`. Users may use the files in `allowedDiskPaths` as disks. To change the settings only if nobody else has \
         changed them, send the `ETag`, or `changedAt` in quotes, as `If-Match`.
         """,
         "changeSettings": """
         For administrators. Applies all given values or none. Running machines are not affected: a new overcommit ratio applies from the \
-        next start. With a lower `voterLimit`, servers that are down lose their vote first. `release` allows users to use these devices, \
-        and the files in these folders, as disks. `unrelease` ends this for new disks, and accepts only paths from `releasedPaths`. Both \
+        next start. With a lower `voterLimit`, servers that are down lose their vote first. `allowDiskPaths` allows users to use these devices, \
+        and the files in these folders, as disks. `disallowDiskPaths` ends this for new disks, and accepts only paths from `allowedDiskPaths`. Both \
         are lists of absolute paths. Send `correctTime` if a wrong clock has moved the pool's time into the future. The pool then takes \
         the time from the clocks of a majority of the voting servers. Tokens and accounts from the wrong time expire as if they were \
         created now.
@@ -67,7 +67,7 @@ extension OpenAPIDocument {
         """,
         "listServers": "Ordered by name, with the capacity and the free resources of each server.",
         "showServer": """
-        Includes the virtual machines on this server. `obstacle` of a machine says why no other server could run it now. Check this before \
+        Includes the virtual machines on this server. `blockedReason` of a machine says why no other server could run it now. Check this before \
         you shut the server down.
         """,
         "removeServer": """
@@ -82,7 +82,7 @@ extension OpenAPIDocument {
         "declareServerDead": """
         For administrators. Send this only if somebody has seen that the server is off. If the server still runs, its virtual machines can \
         run twice, which destroys their disks. Refused while the server reports to the pool, or if `session` is no longer its last \
-        session. All its virtual machines become `PoweredOff`, or `Suspended` if their memory is in an image. The pool starts the ones \
+        session. All its virtual machines become `PoweredOff`, or `Suspended` if their memory is in a saved state. The pool starts the ones \
         that were running, unless their `autostart` is off. The server can return after a reboot, or be removed. If the server was \
         declared dead already, nothing changes.
         """,
@@ -97,14 +97,14 @@ extension OpenAPIDocument {
         Accepts the vm.cfg in the syntax of xm and of xl. An error in it gets 422 with its line and column. `warnings` lists settings that \
         are not fully supported, and disks and MAC addresses that another virtual machine also has. The new machine is `PoweredOff`, \
         unless `start` is true. Only administrators can use settings that give access to a server. The disks of all others must be volumes \
-        that they may use, or files in the pool's `releasedPaths`. Otherwise the request is refused with `administrator-needed`, and the \
+        that they may use, or files in the pool's `allowedDiskPaths`. Otherwise the request is refused with `administrator-needed`, and the \
         problem names the settings. Without `configuration`, the server writes the vm.cfg. The new machine can then have copies of a \
         template's disks, new empty disks, and an ISO file to install from. `task` creates these disks. With `start`, the machine starts \
         as soon as they are ready.
         """,
         "showMachine": """
-        Includes the vm.cfg, the server, and the `operations` that the current status allows. `seenOn` lists unmanaged domains of the \
-        machine. If the machine should run but does not, `obstacle` says why.
+        Includes the vm.cfg, the server, and the `operations` that the current status allows. `unmanagedDomains` lists unmanaged domains of the \
+        machine. If the machine should run but does not, `blockedReason` says why.
         """,
         "changeMachine": """
         Memory and virtual CPUs of a running machine can grow up to `maximumMemoryMiB` and `maximumVirtualCPUs`, if its server has enough \
@@ -115,7 +115,7 @@ extension OpenAPIDocument {
         "attachDisk": """
         If the machine is powered off, only its vm.cfg changes. If it runs, its server attaches the disk, and then the vm.cfg changes. A \
         disk that the server cannot access is refused. The pool writes the vm.cfg again, in its own format. Users may attach only raw \
-        disks in the pool's `releasedPaths`.
+        disks in the pool's `allowedDiskPaths`.
         """,
         "detachDisk": """
         The guest is asked to release the disk. If it does not release the disk within 10 seconds, the task fails. With `force`, the disk \
@@ -149,13 +149,13 @@ extension OpenAPIDocument {
         "pauseMachine": "The virtual CPUs stop, and the memory stays allocated. Only a running machine can be paused.",
         "unpauseMachine": "Only a paused machine can be unpaused.",
         "suspendMachine": """
-        Only a running machine can be suspended. The image is written to a shared storage root of its server, if one has enough space. \
+        Only a running machine can be suspended. The saved state is written to a shared storage root of its server, if one has enough space. \
         Otherwise it is written to the server's own disk, and only that server can resume the machine. `suspendsTo` of the machine shows \
         the location in advance.
         """,
         "resumeMachine": """
-        Chooses the best of the servers that can read the image, as a start does. An image is used only once: if the server fails during \
-        the resume, the next start is a cold start. A forced stop deletes the image.
+        Chooses the best of the servers that can read the saved state, as a start does. A saved state is used only once: if the server fails during \
+        the resume, the next start is a cold start. A forced stop deletes the saved state.
         """,
         "migrateMachine": """
         Migrates to the given server, or to the best one; `migration` shows the choice in advance. The memory is sent over the agents' own \

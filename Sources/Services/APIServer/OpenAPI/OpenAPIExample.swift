@@ -10,7 +10,7 @@ enum OpenAPIExample {
     /// The example of a whole answer: the document and the state that it reflects.
     static func answer(of name: String) -> OpenAPIValue {
         guard case .object(let members) = value(of: .named(name), called: "") else { return .object([]) }
-        return .object(members + [("answer", value(of: .named("Answer"), called: ""))])
+        return .object(members + [("meta", value(of: .named("Meta"), called: ""))])
     }
 
     /// - Parameter path: `Object.property`. An example is found by this path, or by the property's name alone.
@@ -33,12 +33,13 @@ enum OpenAPIExample {
 
     /// The members that exist only in rare cases and would contradict the other members of an example.
     private static let unusual: Set = [
-        "Machine.cause", "Machine.task", "Machine.seenOn", "Machine.warnings", "Machine.image",
-        "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.obstacle", "MigrationCheck.obstacle",
+        "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
+        "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
         "Server.overcommittedMiB",
-        "Server.obstacle", "Server.failedChecks", "Pool.obstacles", "Explanation.obstacle", "Explanation.cure", "MigrationCheck.cure",
-        "Server.strays", "Server.processorGaps", "ServerFacts.slowWriteMilliseconds", "StorageRoot.identity",
-        "PlacedMachine.obstacle",
+        "Server.blockedReason", "Server.failedChecks", "Pool.blockedReasons", "Explanation.blockedReason", "Explanation.remedy",
+        "MigrationCheck.remedy",
+        "Server.unmanagedDomains", "Server.processorGaps", "ServerFacts.slowWriteMilliseconds", "StorageRoot.identity",
+        "PlacedMachine.blockedReason",
         "ServerExplanation.refusal", "ServerExplanation.brokenRules", "Token.usedBy", "Task.cause", "PoolState.firstIndex",
         "ServerList.next", "MachineList.next", "TagList.next", "RuleList.next", "TokenList.next", "AccountList.next", "Account.expiresAt",
         "Account.ssoSubject",
@@ -47,7 +48,7 @@ enum OpenAPIExample {
         "Problem.line", "Problem.column", "Problem.firstIndex", "Problem.servers", "StopMachine.force", "CreateRule.machines",
         "Explain.memoryMiB", "Explain.virtualCPUs", "ChangeRule.removeMachines", "ChangeRule.removeTags", "ChangeMachine.removeRules",
         "ChangeMachine.force", "ChangeMachine.configuration", "ChangeMachine.configurationVersion",
-        "ChangeSettings.unrelease", "ChangeSettings.correctTime",
+        "ChangeSettings.disallowDiskPaths", "ChangeSettings.correctTime",
         "PoolState.next", "Task.progress", "AccessTokenList.next", "GroupList.next", "CreateMachine.group",
         "ChangeAccount.isLocked", "ChangeAccount.isPermanent", "ChangeAccount.removeGroups",
         "Done.task", "MachineCreated.task", "CreateMachine.memoryMiB", "CreateMachine.virtualCPUs", "CreateMachine.template",
@@ -86,17 +87,17 @@ enum OpenAPIExample {
         "rules": "spread-web", "server": "alpha", "preferredServers": "alpha", "chosen": "alpha",
         "Server.key": "2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae",
         "authority": "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
-        "peerAddress": "10.0.0.1:8899", "queryAddress": "10.0.0.1:4443", "boot": "3b0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d11",
+        "peerAddress": "10.0.0.1:8899", "apiAddress": "10.0.0.1:4443", "boot": "3b0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d11",
         "agentVersion": "0.1.0", "cards": "eth0", "bridge": "xenbr0", "path": "/OVS",
         "hypervisor": "simulated", "diskPaths": "/OVS/web01.img",
-        "releasedPaths": "/OVS/users", "release": "/OVS/users",
+        "allowedDiskPaths": "/OVS/users", "allowDiskPaths": "/OVS/users",
         "configuration": "name = \"web01\"\nmemory = 1024\n", "configurationVersion": "9f86d081884c7d65",
         "machine": "web01", "key": "owner/team", "value": "web", "Task.target": "web01", "usedBy": "bravo",
         "reason": "planned work on rack 7", "message": "Virtual machine web01 will start on server alpha.",
         "Refusal.message": "alpha has 512 MiB of memory free, but the machine needs 1024 MiB.", "FieldDiff.name": "requirements.memoryMiB",
         "before": "1024", "after": "2048", "ObjectDiff.name": "web01", "ChangeEntry.message": "Virtual machine web01 was changed.",
         "title": ProblemKind.notFound.title,
-        "detail": "There is no virtual machine \"web09\". For a list, use GET /v1/vms.", "cure": "For a list, use GET /v1/vms.",
+        "detail": "There is no virtual machine \"web09\". For a list, use GET /v1/vms.", "remedy": "For a list, use GET /v1/vms.",
         "ProcessorGap.features": "avx512f", "ProcessorGap.vendor": "AuthenticAMD", "ProcessorGap.server": "bravo",
         "warnings": "Virtual machines that start on alpha cannot migrate live to bravo. The CPUs of bravo lack avx512f.",
         "note": "own", "entry": "1797757214000-7-data01", "owner": "anna", "group": "shop", "label": "backup script",
@@ -119,7 +120,7 @@ enum OpenAPIExample {
         "speedKbps": 1_000_000, "rateKbps": 1_000_000,
         "totalMemoryMiB": 16_384, "reservedMemoryMiB": 1_024, "processors": 8,
         "coresPerSocket": 4, "threadsPerCore": 2, "capacityMiB": 102_400, "overcommitRatio": 4,
-        "voterLimit": 5, "voterReplacementSeconds": 600, "changedAt": 117, "status": 404, "index": 117, "Answer.servers": 12,
+        "voterLimit": 5, "voterReplacementSeconds": 600, "changedAt": 117, "status": 404, "index": 117, "Meta.servers": 12,
         "through": 117, "term": 3,
         "memory": 812_500, "network": 990_000, "disk": 1_000_000,
         "Shares.virtualCPUs": 937_500, "score": 812_500, "permille": 350, "ttlSeconds": 10_800, "total": 3, "reachable": 3,

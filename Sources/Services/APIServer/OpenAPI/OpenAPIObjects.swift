@@ -15,26 +15,27 @@ extension OpenAPIDocument {
     private static let poolObjects =
         [
             OpenAPIObject(
-                "Answer",
-                "The pool state in the answer. `index`: its log index. `servers`: the log index at which a server last joined or was removed.",
+                "Meta",
+                "The pool state in the answer. `index`: its log index. `servers`: the log index at which a server last joined or was "
+                    + "removed.",
                 [.optional("master", .text), Property("term", .integer), Property("index", .integer), .optional("servers", .integer)]),
             OpenAPIObject(
                 "Problem",
-                "The reason why a request failed (RFC 9457). `detail` says what happened and what to do. `cure` has only what to do, "
+                "The reason why a request failed (RFC 9457). `detail` says what happened and what to do. `remedy` has only what to do, "
                     + "and may be empty.",
                 [
                     Property("type", .form(.problemType)), Property("title", .text), Property("status", .integer),
-                    Property("detail", .text), Property("cure", .text), .optional("refusal", .form(.poolRefusal)),
+                    Property("detail", .text), Property("remedy", .text), .optional("refusal", .form(.poolRefusal)),
                     .optional("line", .integer),
                     .optional("column", .integer), .optional("firstIndex", .integer),
-                    .optional("servers", .list(.named("ServerExplanation"))), .optional("answer", .named("Answer")),
+                    .optional("servers", .list(.named("ServerExplanation"))), .optional("meta", .named("Meta")),
                 ]),
             OpenAPIObject(
                 "Done", "The request was successful. `task`: the task that continues the work, if something is left to do.",
                 [.optional("task", .integer)]),
             OpenAPIObject(
                 "ServerReference", "A server with its query port.",
-                [Property("id", .integer), Property("name", .text), Property("queryAddress", .text)]),
+                [Property("id", .integer), Property("name", .text), Property("apiAddress", .text)]),
             OpenAPIObject(
                 "Master", "The Server Pool Master. `isMaster`: whether the answering server is the master.",
                 [
@@ -46,13 +47,14 @@ extension OpenAPIDocument {
                 [Property("memoryMiB", .integer), Property("virtualCPUs", .integer), Property("networkKbps", .integer)]),
             OpenAPIObject(
                 "PoolSettings",
-                "Pool-wide settings. `overcommitRatio`: virtual CPUs for each physical CPU. `voterLimit`: the maximum number of servers that "
-                    + "vote. `voterReplacementSeconds`: the time after which an unreachable voter is replaced. `releasedPaths`: devices and "
+                "Pool-wide settings. `overcommitRatio`: virtual CPUs for each physical CPU. `voterLimit`: the maximum number of servers "
+                    + "that "
+                    + "vote. `voterReplacementSeconds`: the time after which an unreachable voter is replaced. `allowedDiskPaths`: devices and "
                     + "folders whose files users may use as disks. `changedAt`: the log index of the last change, or 0.",
                 [
                     Property("overcommitRatio", .whole(PoolLimits.overcommitRatio)), Property("voterLimit", .oneOf(PoolLimits.voterLimits)),
                     Property("voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds)),
-                    .optional("voters", .list(.text)), .optional("releasedPaths", .list(.text)), Property("changedAt", .integer),
+                    .optional("voters", .list(.text)), .optional("allowedDiskPaths", .list(.text)), Property("changedAt", .integer),
                 ]),
             OpenAPIObject(
                 "ServerCounts", "The numbers of servers.",
@@ -67,7 +69,8 @@ extension OpenAPIDocument {
                     Property("time", .time),
                     Property("settings", .named("PoolSettings")), Property("servers", .named("ServerCounts")),
                     Property("machines", .named("MachineCounts")),
-                    Property("capacity", .named("Resources")), Property("free", .named("Resources")), .optional("obstacles", .list(.text)),
+                    Property("capacity", .named("Resources")), Property("free", .named("Resources")),
+                    .optional("blockedReasons", .list(.text)),
                 ]),
         ] + OpenAPIObject.settings
 
@@ -81,7 +84,7 @@ extension OpenAPIDocument {
         OpenAPIObject("Bridge", "A bridge and its network interface cards.", [Property("name", .text), Property("cards", .list(.text))]),
         OpenAPIObject(
             "StorageRoot",
-            "A directory for images, or a device with an identity of its own. `isShared`: whether the directory is on a network file "
+            "A directory for disk images, or a device with an identity of its own. `isShared`: whether the directory is on a network file "
                 + "system. Servers with the same `identity` at the same path have the same disk.",
             [
                 Property("path", .text), Property("isShared", .boolean), Property("capacityMiB", .integer), .optional("identity", .text),
@@ -103,25 +106,25 @@ extension OpenAPIDocument {
                 + "`vendor`: the other CPU vendor, if it differs.",
             [Property("server", .text), Property("features", .list(.text)), .optional("vendor", .text)]),
         OpenAPIObject(
-            "Server", "One Oracle VM Server. `obstacle`: what to do, so that it works again.",
+            "Server", "One Oracle VM Server. `blockedReason`: what to do, so that it works again.",
             [
                 Property("id", .integer), Property("name", .text), Property("roles", .list(.form(.role))),
                 Property("status", .form(.serverStatus)), Property("isMaster", .boolean), .optional("isVoter", .boolean),
                 Property("isReachable", .boolean),
-                Property("inMaintenance", .boolean), Property("peerAddress", .text), Property("queryAddress", .text),
-                Property("key", .text), .optional("obstacle", .text), .optional("session", .named("Session")),
+                Property("inMaintenance", .boolean), Property("peerAddress", .text), Property("apiAddress", .text),
+                Property("key", .text), .optional("blockedReason", .text), .optional("session", .named("Session")),
                 .optional("facts", .named("ServerFacts")), Property("capacity", .named("Resources")), Property("free", .named("Resources")),
                 .optional("overcommittedMiB", .integer), Property("machineCount", .integer), Property("joinedAt", .time),
                 .optional("hardware", .text), .optional("machines", .list(.named("PlacedMachine"))),
-                .optional("strays", .list(.named("Stray"))), .optional("processorGaps", .list(.named("ProcessorGap"))),
+                .optional("unmanagedDomains", .list(.named("UnmanagedDomain"))), .optional("processorGaps", .list(.named("ProcessorGap"))),
                 .optional("failedChecks", .list(.named("FailedCheck"))),
             ]),
         OpenAPIObject(
-            "Stray", "An unmanaged domain of a virtual machine: the pool did not start it there. `domain`: its domain ID.",
+            "UnmanagedDomain", "An unmanaged domain of a virtual machine: the pool did not start it there. `domain`: its domain ID.",
             [Property("machine", .text), Property("domain", .integer)]),
         OpenAPIObject(
-            "PlacedMachine", "A virtual machine that is placed on a server. `obstacle`: why no other server could run it now.",
-            [Property("name", .text), Property("status", .form(.machineStatus)), .optional("obstacle", .text)]),
+            "PlacedMachine", "A virtual machine that is placed on a server. `blockedReason`: why no other server could run it now.",
+            [Property("name", .text), Property("status", .form(.machineStatus)), .optional("blockedReason", .text)]),
         OpenAPIObject(
             "DeclareDead", "Declares that a server is off. `session`: its last session.",
             [Property("session", .whole(1...Int.max))]),
@@ -147,7 +150,7 @@ extension OpenAPIDocument {
             "Interface", "The requirements of a virtual network interface. `rateKbps`: 1,000 bits per second.",
             [Property("bridge", .text), Property("rateKbps", .integer)]),
         OpenAPIObject(
-            "Requirements", "The resources that a virtual machine needs. `newImageMiB`: space for images that do not exist yet.",
+            "Requirements", "The resources that a virtual machine needs. `newImageMiB`: space for disk images that do not exist yet.",
             [
                 Property("domainType", .form(.domainType)), Property("memoryMiB", .integer), Property("virtualCPUs", .integer),
                 Property("interfaces", .list(.named("Interface"))), Property("diskPaths", .list(.text)), Property("newImageMiB", .integer),
@@ -157,7 +160,8 @@ extension OpenAPIDocument {
             ]),
         OpenAPIObject(
             "Machine",
-            "One virtual machine. `obstacle`: why it is off although it should run. `autostart`, `startOrder` and `startDelaySeconds`: its "
+            "One virtual machine. `blockedReason`: why it is off although it should run. `autostart`, `startOrder` and "
+                + "`startDelaySeconds`: its "
                 + "automatic start after its server was off. `locked`: it cannot be stopped, changed or deleted.",
             [
                 Property("name", .text), Property("id", .integer), Property("uuid", .text),
@@ -165,12 +169,12 @@ extension OpenAPIDocument {
                 .optional("server", .text), Property("epoch", .integer),
                 Property("requirements", .named("Requirements")),
                 Property("preferredServers", .list(.text)), Property("tagCount", .integer), .optional("rules", .list(.text)),
-                .optional("task", .integer), .optional("obstacle", .text), Property("autostart", .boolean),
+                .optional("task", .integer), .optional("blockedReason", .text), Property("autostart", .boolean),
                 Property("startOrder", .integer), Property("startDelaySeconds", .integer), Property("locked", .boolean),
                 .optional("configuration", .text), .optional("configurationVersion", .text),
                 Property("operations", .list(.form(.machineOperation))),
-                .optional("seenOn", .list(.named("Sighting"))), .optional("warnings", .list(.named("ConfigurationWarning"))),
-                .optional("image", .named("Image")), .optional("suspendsTo", .named("Image")),
+                .optional("unmanagedDomains", .list(.named("Sighting"))), .optional("warnings", .list(.named("ConfigurationWarning"))),
+                .optional("savedState", .named("SavedState")), .optional("suspendsTo", .named("SavedState")),
                 .optional("migration", .named("Migration")), .optional("leftoversOn", .list(.text)),
                 .optional("owner", .text), .optional("group", .text),
             ]),
@@ -180,17 +184,18 @@ extension OpenAPIDocument {
         OpenAPIObject(
             "MigrateMachine",
             "The target of a migration (default: the best server), and the bandwidth limit in MiB per second (default: none).",
-            [.optional("server", .form(.serverName)), .optional("bandwidthMiB", .whole(1...MigrationWish.mostBandwidth))]),
+            [.optional("server", .form(.serverName)), .optional("bandwidthMiB", .whole(1...MigrationRequest.mostBandwidth))]),
         OpenAPIObject(
             "MigrationCheck",
-            "Whether a virtual machine can migrate. `obstacle`: why it cannot migrate now to any server. `cure`: what to do if no server "
+            "Whether a virtual machine can migrate. `blockedReason`: why it cannot migrate now to any server. `remedy`: what to do if "
+                + "no server "
                 + "is chosen.",
             [
                 Property("machine", .text), Property("from", .text), .optional("chosen", .text), Property("isLive", .boolean),
-                .optional("obstacle", .text), .optional("cure", .text), Property("servers", .list(.named("ServerExplanation"))),
+                .optional("blockedReason", .text), .optional("remedy", .text), Property("servers", .list(.named("ServerExplanation"))),
             ]),
         OpenAPIObject(
-            "Image", "The memory image of a suspended virtual machine. Without `sharedRoot` it is on the server's own disk.",
+            "SavedState", "The saved state of a suspended virtual machine. Without `sharedRoot` it is on the server's own disk.",
             [Property("server", .text), .optional("sharedRoot", .text)]),
         OpenAPIObject(
             "Sighting", "An unmanaged domain of a virtual machine. `domain`: its domain ID on the server.",
@@ -218,10 +223,11 @@ extension OpenAPIDocument {
             ]),
         OpenAPIObject(
             "Explanation",
-            "The server on which a virtual machine would start, and all servers with their scores or refusals. `obstacle`: why it cannot "
-                + "start now on any server, for example because it runs. `cure`: what to do if no server is chosen.",
+            "The server on which a virtual machine would start, and all servers with their scores or refusals. `blockedReason`: why it "
+                + "cannot "
+                + "start now on any server, for example because it runs. `remedy`: what to do if no server is chosen.",
             [
-                Property("machine", .text), .optional("chosen", .text), .optional("obstacle", .text), .optional("cure", .text),
+                Property("machine", .text), .optional("chosen", .text), .optional("blockedReason", .text), .optional("remedy", .text),
                 Property("servers", .list(.named("ServerExplanation"))),
             ]),
         OpenAPIObject("Tag", "A tag of a virtual machine.", [Property("key", .text), Property("value", .text)]),
@@ -295,7 +301,7 @@ extension OpenAPIDocument {
             [
                 Property("pool", .form(.uuid)), Property("tokenID", .whole(1...Int.max)), Property("secret", .form(.secret)),
                 Property("name", .form(.serverName)), Property("peerAddress", .form(.address)),
-                Property("queryAddress", .form(.address)), Property("storage", .form(.uuid)), Property("signingRequest", .text),
+                Property("apiAddress", .form(.address)), Property("storage", .form(.uuid)), Property("signingRequest", .text),
                 Property("signingRequestCode", .form(.secret)),
                 Property("time", .time), Property("hypervisor", .form(.word("simulated", "xen"))), .optional("hardware", .form(.uuid)),
                 .optional("processor", .named("Processor")),
@@ -303,7 +309,7 @@ extension OpenAPIDocument {
         OpenAPIObject(
             "Member", "A member of the pool. `key`: SHA-256 of its public key, in hexadecimal.",
             [
-                Property("id", .integer), Property("name", .text), Property("peerAddress", .text), Property("queryAddress", .text),
+                Property("id", .integer), Property("name", .text), Property("peerAddress", .text), Property("apiAddress", .text),
                 Property("key", .text),
             ]),
         OpenAPIObject(

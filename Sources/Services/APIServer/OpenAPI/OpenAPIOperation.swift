@@ -201,14 +201,14 @@ struct OpenAPIOperation: Sendable {
                 .list([
                     OpenAPISchema.named(schema).json,
                     .object([
-                        ("type", .text("object")), ("required", .list([.text("answer")])),
-                        ("properties", .object([("answer", OpenAPISchema.named("Answer").json)])),
+                        ("type", .text("object")), ("required", .list([.text("meta")])),
+                        ("properties", .object([("meta", OpenAPISchema.named("Meta").json)])),
                     ]),
                 ])
             )
         ])
         return .object([
-            ("description", .text("Success. The headers Ovm-Master, Ovm-Term, Ovm-Index and Ovm-Servers repeat `answer`.")),
+            ("description", .text("Success. The headers Ovm-Master, Ovm-Term, Ovm-Index and Ovm-Servers repeat `meta`.")),
             ("headers", .object(answerHeaders)),
             (
                 "content",

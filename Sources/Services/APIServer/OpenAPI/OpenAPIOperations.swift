@@ -105,10 +105,10 @@ extension OpenAPIDocument {
         .write("POST", "/v1/vms/{name}/pause", "pauseMachine", "Pauses a virtual machine.", success: (202, "TaskBegun")),
         .write("POST", "/v1/vms/{name}/unpause", "unpauseMachine", "Unpauses a virtual machine.", success: (202, "TaskBegun")),
         .write(
-            "POST", "/v1/vms/{name}/suspend", "suspendMachine", "Suspends a virtual machine: writes its memory to an image.",
+            "POST", "/v1/vms/{name}/suspend", "suspendMachine", "Suspends a virtual machine: writes its memory to a saved state.",
             success: (202, "TaskBegun")),
         .write(
-            "POST", "/v1/vms/{name}/resume", "resumeMachine", "Resumes a suspended virtual machine from its image.",
+            "POST", "/v1/vms/{name}/resume", "resumeMachine", "Resumes a suspended virtual machine from its saved state.",
             success: (202, "TaskBegun"),
             problems: [.notFound, .conflict, .noPlacement]),
         .write(

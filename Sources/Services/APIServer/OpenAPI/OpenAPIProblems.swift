@@ -54,7 +54,7 @@ enum OpenAPIProblems {
         case .internalError:
             APIRefusal(
                 .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",
-                cure: "Check the tasks with GET /v1/tasks.")
+                remedy: "Check the tasks with GET /v1/tasks.")
         // No operation documents this problem, since a documented operation uses its own method.
         case .methodNotAllowed: RouteTable.wrongMethod("TRACE", operation.path, allowed: [operation.method])
         }
@@ -94,7 +94,7 @@ enum OpenAPIProblems {
     private static func elsewhere(_ operation: OpenAPIOperation) -> APIRefusal {
         let path = operation.path.replacing("{name}", with: "main").replacing("{id}", with: "12")
         var refusal = APIRefusal(
-            .elsewhere, cause: "Another server has what the request needs.", cure: "Send the request to https://10.0.0.2:4443\(path).")
+            .elsewhere, cause: "Another server has what the request needs.", remedy: "Send the request to https://10.0.0.2:4443\(path).")
         refusal.location = "https://10.0.0.2:4443\(path)"
         return refusal
     }

@@ -12,8 +12,9 @@ extension OpenAPIObject {
                 .optional("overcommitRatio", .whole(PoolLimits.overcommitRatio)),
                 .optional("voterLimit", .oneOf(PoolLimits.voterLimits)), .optional("voters", .items(.text, 0...7)),
                 .optional("voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds)),
-                .optional("release", .items(.form(.mediumPath), 0...PoolLimits.releasedPaths)),
-                .optional("unrelease", .items(.form(.mediumPath), 0...PoolLimits.releasedPaths)), .optional("correctTime", .boolean),
+                .optional("allowDiskPaths", .items(.form(.mediumPath), 0...PoolLimits.allowedDiskPaths)),
+                .optional("disallowDiskPaths", .items(.form(.mediumPath), 0...PoolLimits.allowedDiskPaths)),
+                .optional("correctTime", .boolean),
             ]),
         OpenAPIObject(
             "Authority", "The pool's certificate authority. `certificate`: PEM. `key`: SHA-256 of the public key, in hexadecimal.",

@@ -24,7 +24,7 @@ extension PoolAPI {
         guard let file = pages.file(at: name) else {
             throw APIRefusal(
                 .notFound, cause: "The web UI has no file \(APIRefusal.shown(name)).",
-                cure: "Your page may be from another version of ovm. Reload the page.")
+                remedy: "Your page may be from another version of ovm. Reload the page.")
         }
         let isCompressed = AnswerCompression.acceptsGzip(request.headers["accept-encoding"] ?? "")
         let whole = Self.reply(file, isForEver: isForEver, isCompressed: isCompressed)
@@ -58,7 +58,7 @@ extension PoolAPI {
     private func admitReader(of reply: APIReply, _ request: APIRequest) throws(APIRefusal) {
         guard case .bytes(let bytes) = reply.content else { return }
         let cost = min(1 + bytes.count / APILimits.pageCostBytes, APILimits.pageBurst)
-        guard let wait = gates.pages(to: request.address, costing: cost, at: clock.now().monotonic) else { return }
+        guard let wait = rateLimiter.pages(to: request.address, costing: cost, at: clock.now().monotonic) else { return }
         throw Self.tooMany("Too many requests for web UI files came from \(request.address).", wait: wait)
     }
 

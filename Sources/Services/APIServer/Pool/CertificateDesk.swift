@@ -37,7 +37,8 @@ enum CertificateDesk {
 
     private static func read(_ wanted: SetCertificateRequest, at now: PoolTime) throws(APIRefusal) -> WebCertificate {
         guard max(wanted.chain.utf8.count, wanted.privateKey.utf8.count) <= WebCertificate.bytes.upperBound else {
-            throw APIRefusal(.tooLarge, cause: "The chain or the key is larger than 32 KiB.", cure: "Check that you sent the right files.")
+            throw APIRefusal(
+                .tooLarge, cause: "The chain or the key is larger than 32 KiB.", remedy: "Check that you sent the right files.")
         }
         let credential: WebCredential
         do throws(WebCredential.Fault) {
@@ -48,7 +49,7 @@ enum CertificateDesk {
         let (start, end) = (credential.lifetime.notBefore, credential.lifetime.notAfter)
         guard start.secondsSinceEpoch * 1_000 <= now.milliseconds, now.milliseconds < end.secondsSinceEpoch * 1_000 else {
             throw APIRefusal(
-                .badRequest, cause: "The certificate is valid only from \(start) until \(end).", cure: "Use one that is valid now.")
+                .badRequest, cause: "The certificate is valid only from \(start) until \(end).", remedy: "Use one that is valid now.")
         }
         return WebCertificate(
             chain: credential.chainText, privateKey: Array(wanted.privateKey.utf8),
@@ -57,7 +58,7 @@ enum CertificateDesk {
     }
 
     private static func refusal(for fault: WebCredential.Fault) -> APIRefusal {
-        let (cause, cure) =
+        let (cause, remedy) =
             switch fault {
             case .noCertificate: ("The chain has no certificate in PEM, or a damaged one.", "Check the file with `openssl x509 -in CHAIN`.")
             case .unreadableKey:
@@ -70,6 +71,6 @@ enum CertificateDesk {
                 ("Browsers would refuse this certificate.", "Use one for TLS servers (serverAuth), with RSA, P-256 or P-384.")
             case .weak: ("A key or a signature in the chain is too weak.", "Use RSA with at least 2048 bits or ECDSA, and SHA-256.")
             }
-        return APIRefusal(.badRequest, cause: cause, cure: cure)
+        return APIRefusal(.badRequest, cause: cause, remedy: remedy)
     }
 }

@@ -27,7 +27,7 @@ struct JoinReading: Sendable {
         }
         processor = try document.processor.map { (document) throws(APIRefusal) in try ProcessorFacts(document) }
         let peer = try Self.address(document.peerAddress, "peerAddress")
-        let query = try Self.address(document.queryAddress, "queryAddress")
+        let query = try Self.address(document.apiAddress, "apiAddress")
         let request = try Self.signingRequest(document.signingRequest)
         let key = request.publicKeyFingerprint
         self.pool = pool
@@ -38,7 +38,7 @@ struct JoinReading: Sendable {
         isBoundToSecret = Cryptography.areEqual(code, try Self.code(document.signingRequestCode))
         queryHost = query.host
         let server = NewServer(
-            name: name, peerAddress: peer.description, queryAddress: query.description, roles: .all, key: key, storage: storage,
+            name: name, peerAddress: peer.description, apiAddress: query.description, roles: .all, key: key, storage: storage,
             hardware: try Self.hardware(document.hardware))
         command = JoinRequest(token: TokenID(document.tokenID), secret: SHA256Digest(of: secret), server: server)
     }
@@ -64,7 +64,7 @@ struct JoinReading: Sendable {
             let reason = error.message.split(separator: ". ").prefix(1).joined()
             throw APIRefusal(
                 .badRequest, cause: "The joining server sent an unusable certificate signing request. \(reason).",
-                cure: "Run `ovm pool join` again. If that fails too, check that all servers have the same version of ovm.")
+                remedy: "Run `ovm pool join` again. If that fails too, check that all servers have the same version of ovm.")
         }
     }
 
@@ -73,7 +73,7 @@ struct JoinReading: Sendable {
             // The error does not repeat the secret, because answers may be logged.
             throw APIRefusal(
                 .tokenRefused, cause: "The join token's secret is incomplete or damaged.",
-                cure: "Copy the whole token, or create a new one with `ovm pool token create`.")
+                remedy: "Copy the whole token, or create a new one with `ovm pool token create`.")
         }
         return bytes
     }

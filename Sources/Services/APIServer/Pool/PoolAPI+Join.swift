@@ -31,7 +31,7 @@ extension PoolAPI {
         guard case .server(let server) = written.result else {
             throw APIRefusal(
                 .internalError, cause: "The join failed because of an internal error.",
-                cure: "Run `ovm pool join` again.")
+                remedy: "Run `ovm pool join` again.")
         }
         return try await welcome(server, joiner)
     }
@@ -57,8 +57,8 @@ extension PoolAPI {
                 warnings: state.joinWarnings(for: joiner.processor, joiner.command.server.name, server), generation: restarts)
         }
         return .json(
-            Answered(read.document, answer: read.answer),
-            headers: [APIReply.Header("Cache-Control", "no-store")] + APIReply.headers(of: read.answer))
+            Answered(read.document, meta: read.meta),
+            headers: [APIReply.Header("Cache-Control", "no-store")] + APIReply.headers(of: read.meta))
     }
 
     private static func noCertificate(_ error: CertificateError) -> APIRefusal {
@@ -70,7 +70,7 @@ extension PoolAPI {
                     The address \(APIRefusal.shown(name)) is not a valid DNS name (letters, digits, hyphens \
                     and dots).
                     """,
-                cure: """
+                remedy: """
                     Repeat `ovm pool join` with a valid name in `--query HOST:PORT`. That option sets the address at which clients reach \
                     the new server.
                     """
@@ -78,7 +78,7 @@ extension PoolAPI {
         }
         return APIRefusal(
             .badRequest, cause: "The join failed. The server that handled the request reported: \"\(error.message)\"",
-            cure: "Fix the problem on that server, then run `ovm pool join` here again.")
+            remedy: "Fix the problem on that server, then run `ovm pool join` here again.")
     }
 
     /// Checks a join by applying it to a copy of the state, which is then discarded.
@@ -93,7 +93,7 @@ extension PoolAPI {
                 members: state.activeServers.map { MemberDocument($0) },
                 warnings: state.joinWarnings(for: joiner.processor, joiner.command.server.name, nil))
         }
-        return .json(Answered(read.document, answer: read.answer), headers: APIReply.headers(of: read.answer))
+        return .json(Answered(read.document, meta: read.meta), headers: APIReply.headers(of: read.meta))
     }
 
     /// Checks the token's secret before anything reaches the log. Otherwise anybody could cause disk writes on all members.
@@ -104,7 +104,7 @@ extension PoolAPI {
             guard state.token(for: joiner.command) != nil else {
                 throw APIRefusal(
                     .tokenRefused, cause: "The join token's secret is wrong.",
-                    cure: "Copy the whole token, or create a new one with `ovm pool token create`.")
+                    remedy: "Copy the whole token, or create a new one with `ovm pool token create`.")
             }
             return true
         }
@@ -112,14 +112,14 @@ extension PoolAPI {
         guard joiner.isBoundToSecret else {
             throw APIRefusal(
                 .tokenRefused, cause: "The join request failed its integrity check. Someone may have changed the request on the network.",
-                cure: "Run `ovm pool join` again. If the error repeats, check the network and create a new join token.")
+                remedy: "Run `ovm pool join` again. If the error repeats, check the network and create a new join token.")
         }
     }
 
     static func unknownToken(_ token: TokenID) -> APIRefusal {
         APIRefusal(
             .tokenRefused, cause: "The pool does not know join token \(token). The token was revoked or never created.",
-            cure: "Create a new token on a server of the pool: `ovm pool token create`.")
+            remedy: "Create a new token on a server of the pool: `ovm pool token create`.")
     }
 
     private func checkClock(_ time: APITime) throws(APIRefusal) {
@@ -138,7 +138,7 @@ extension PoolAPI {
         return APIRefusal(
             .clockDifference,
             cause: "The joining server's clock is \(seconds) s \(direction) the pool's clock. The limit is \(clockLimit / 1_000) s.",
-            cure: "Synchronize the clock, for example with chronyd, then join again.")
+            remedy: "Synchronize the clock, for example with chronyd, then join again.")
     }
 
     private static func isDryRun(_ request: APIRequest) throws(APIRefusal) -> Bool {
@@ -165,6 +165,6 @@ extension APIRefusal {
     static func wrongPool(_ wanted: UniqueIdentifier, asked name: String, _ pool: UniqueIdentifier) -> APIRefusal {
         APIRefusal(
             .wrongPool, cause: "The request reached pool \"\(name)\" (\(pool)), but the join token is for another pool (\(wanted)).",
-            cure: "Create a new token in the pool that you want to join: `ovm pool token create`.")
+            remedy: "Create a new token in the pool that you want to join: `ovm pool token create`.")
     }
 }

@@ -31,7 +31,7 @@ extension PoolAPI {
             try Self.check(ratio, "The CPU overcommit can be", PoolLimits.overcommitRatio, "virtual CPUs per physical CPU")
         }
         if let limit = wanted.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw APIRefusal(.badRequest, cause: "The maximum number of voting servers cannot be \(limit).", cure: "Choose 1, 3, 5 or 7.")
+            throw APIRefusal(.badRequest, cause: "The maximum number of voting servers cannot be \(limit).", remedy: "Choose 1, 3, 5 or 7.")
         }
         if let seconds = wanted.voterReplacementSeconds {
             try Self.check(
@@ -43,8 +43,9 @@ extension PoolAPI {
         for name in wanted.voters ?? [] { voters.append(try Self.server(named: name)) }
         let change = PoolSettingsChange(
             overcommitRatio: wanted.overcommitRatio, voterLimit: wanted.voterLimit,
-            voterReplacement: wanted.voterReplacementSeconds.map { .seconds($0) }, releasedPaths: wanted.release ?? [],
-            unreleasedPaths: wanted.unrelease ?? [], correctsTime: wanted.correctTime ?? false, voters: wanted.voters == nil ? nil : voters)
+            voterReplacement: wanted.voterReplacementSeconds.map { .seconds($0) }, allowedDiskPaths: wanted.allowDiskPaths ?? [],
+            disallowedDiskPaths: wanted.disallowDiskPaths ?? [], correctsTime: wanted.correctTime ?? false,
+            voters: wanted.voters == nil ? nil : voters)
         return try await write(.changeSettings(change), for: request, body: body) { state, _ throws(APIRefusal) in
             PoolSettingsDocument(state)
         }

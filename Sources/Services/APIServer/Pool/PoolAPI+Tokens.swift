@@ -37,15 +37,15 @@ extension PoolAPI {
         guard case .token(let id) = written.result else {
             throw APIRefusal(
                 .internalError, cause: "The pool did not return the new join token because of an internal error.",
-                cure: "Report this as a bug in ovm.")
+                remedy: "Report this as a bug in ovm.")
         }
         let read = try await lookAfter(written) { state, _ throws(APIRefusal) in
             try TokenCreatedDocument(id, secret: secret, digest: token.secret, state)
         }
         return .json(
-            Answered(read.document, answer: read.answer), status: 201,
+            Answered(read.document, meta: read.meta), status: 201,
             headers: [APIReply.Header("Location", "/v1/tokens/\(id)"), APIReply.Header("Cache-Control", "no-store")]
-                + APIReply.headers(of: read.answer))
+                + APIReply.headers(of: read.meta))
     }
 
     /// Waits until the pool has replaced an authority whose key a removed server knows. A token contains the digest of the authority, so it
@@ -64,7 +64,7 @@ extension PoolAPI {
     static var authorityIsReplaced: APIRefusal {
         APIRefusal(
             .conflict, cause: "Join tokens cannot be created while the pool's certificate authority is being replaced.",
-            cure: "Try again in a few minutes, when `ovm pool authority show -o json` reports `isBeingReplaced: false`.")
+            remedy: "Try again in a few minutes, when `ovm pool authority show -o json` reports `isBeingReplaced: false`.")
     }
 
     func revokeToken(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
@@ -77,7 +77,8 @@ extension PoolAPI {
         var roles: ServerRoles = []
         guard words.count <= ServerRoles.all.words.count else {
             throw APIRefusal(
-                .badRequest, cause: "The request lists more than two server roles.", cure: "List `vm`, `utility` or both, each only once.")
+                .badRequest, cause: "The request lists more than two server roles.", remedy: "List `vm`, `utility` or both, each only once."
+            )
         }
         for word in words {
             guard let role = ServerRoles(word: word) else { throw .badValue("role", word, expected: "`vm` or `utility`") }
@@ -85,7 +86,7 @@ extension PoolAPI {
         }
         guard !roles.isEmpty else {
             throw APIRefusal(
-                .badRequest, cause: "The request lists no role for the joining server.", cure: "Choose `vm`, `utility` or both.")
+                .badRequest, cause: "The request lists no role for the joining server.", remedy: "Choose `vm`, `utility` or both.")
         }
         return roles
     }
@@ -100,7 +101,7 @@ extension TokenCreatedDocument {
         }
         let pool = try state.foundedPool()
         let reachable = state.activeServers.sorted { ($0.isReachable ? 0 : 1, $0.id) < ($1.isReachable ? 0 : 1, $1.id) }
-        let addresses = reachable.compactMap { NetworkAddress($0.queryAddress) }.prefix(JoinTokenText.addressCount.upperBound)
+        let addresses = reachable.compactMap { NetworkAddress($0.apiAddress) }.prefix(JoinTokenText.addressCount.upperBound)
         let text = JoinTokenText.Roles(rawValue: stored.token.roles.rawValue).flatMap { roles in
             JoinTokenText(
                 pool: pool.pool.bytes, authority: pool.authority.bytes, expiresAt: APITime(stored.expiresAt), tokenID: id.number,
@@ -109,7 +110,7 @@ extension TokenCreatedDocument {
         guard let text else {
             throw APIRefusal(
                 .internalError, cause: "The pool cannot create a join token, because no server has a valid API address.",
-                cure: "Set `queryAddress` in a server's agent.json to HOST:PORT, then try again.")
+                remedy: "Set `apiAddress` in a server's agent.json to HOST:PORT, then try again.")
         }
         self.init(id: id.number, token: text.text, roles: stored.token.roles.words, expiresAt: APITime(stored.expiresAt))
     }
@@ -117,7 +118,7 @@ extension TokenCreatedDocument {
     static func createdBefore(_ id: TokenID) -> APIRefusal {
         APIRefusal(
             .conflict, cause: "An earlier attempt of this request already created join token \(id). The token cannot be shown again.",
-            cure: "Revoke it with DELETE /v1/tokens/\(id), then repeat the request with a new \(APIHeader.idempotencyKey).")
+            remedy: "Revoke it with DELETE /v1/tokens/\(id), then repeat the request with a new \(APIHeader.idempotencyKey).")
     }
 }
 

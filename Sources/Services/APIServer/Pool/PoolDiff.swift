@@ -13,7 +13,7 @@ enum ObjectChange: String, CaseIterable {
 /// The differences between the two ends of a span: the changed objects, with the log entries that changed them.
 struct PoolDiff {
     let span: PoolAccess.Span
-    private let usable: Sight
+    private let usable: Visibility
     /// The steps that concern each object, in log order.
     private var stepsByObject: [ObjectName: [(step: PoolStep, event: PoolEvent?)]] = [:]
     /// The changed objects, up to the limit of one answer.
@@ -30,11 +30,13 @@ struct PoolDiff {
     }
 
     /// The fields that are not compared, because they are derived from other objects or are internal numbers.
-    private static let foreignServerFields: Set = ["free", "capacity", "overcommittedMiB", "isMaster", "machineCount", "obstacle"]
-    private static let foreignMachineFields: Set = ["id", "epoch", "task", "tagCount", "operations", "rules", "suspendsTo", "obstacle"]
+    private static let foreignServerFields: Set = ["free", "capacity", "overcommittedMiB", "isMaster", "machineCount", "blockedReason"]
+    private static let foreignMachineFields: Set = [
+        "id", "epoch", "task", "tagCount", "operations", "rules", "suspendsTo", "blockedReason",
+    ]
 
     /// - Parameter usable: the machines whose passwords the reader may see.
-    init(_ span: PoolAccess.Span, usable: Sight) throws(APIRefusal) {
+    init(_ span: PoolAccess.Span, usable: Visibility) throws(APIRefusal) {
         self.span = span
         self.usable = usable
         for step in span.steps {
@@ -182,7 +184,7 @@ struct PoolDiff {
         try DocumentFields(ServerDocument(server, state, master: nil), without: foreignServerFields)
     }
 
-    private static func fields(of machine: VirtualMachine, _ state: PoolView, usable: Sight) throws(APIRefusal) -> DocumentFields {
+    private static func fields(of machine: VirtualMachine, _ state: PoolView, usable: Visibility) throws(APIRefusal) -> DocumentFields {
         var document = MachineDocument(machine, state, isComplete: true)
         if !usable.sees(machine) { document.hidePasswords() }
         var fields = try DocumentFields(document, without: foreignMachineFields)

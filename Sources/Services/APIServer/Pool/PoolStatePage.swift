@@ -170,7 +170,7 @@ private struct PoolStateParts {
             // This cannot happen, because our own documents can always be encoded.
             throw APIRefusal(
                 .internalError, cause: "Internal error: a part of the pool's state could not be encoded.",
-                cure: "Report this error, and attach the agent's log.")
+                remedy: "Report this error, and attach the agent's log.")
         }
     }
 }
@@ -181,7 +181,7 @@ extension PoolStateDocument {
         guard let pool = state.pool else {
             throw APIRefusal(
                 .notFound, cause: "Log entry \(state.appliedIndex) is from before the pool was set up.",
-                cure: "Request a later log entry."
+                remedy: "Request a later log entry."
             )
         }
         let changes = base.map { MachineChanges(from: $0, to: state) }

@@ -14,24 +14,26 @@ extension MasterDocument {
             master: context.mastership.master.flatMap { state.server($0) }.map { ServerReference($0) },
             term: context.mastership.term.number,
             answeredBy: state.server(context.answeredBy).map { ServerReference($0) }
-                ?? ServerReference(id: context.answeredBy.number, name: "", queryAddress: ""),
+                ?? ServerReference(id: context.answeredBy.number, name: "", apiAddress: ""),
             isMaster: context.mastership.isMaster)
     }
 }
 
 extension ServerReference {
-    init(_ server: Server) { self.init(id: server.id.number, name: server.name.text, queryAddress: server.queryAddress) }
+    init(_ server: Server) { self.init(id: server.id.number, name: server.name.text, apiAddress: server.apiAddress) }
 }
 
 extension PoolDocument {
     /// - Parameter master: the Server Pool Master, as far as the answering server knows. Its absence is an obstacle.
     init(_ state: PoolView, _ pool: PoolSummary, master: ServerID?, at now: PoolTime = .zero) {
         self.init(state, pool)
-        if let warning = CertificateDesk.warning(in: state, at: max(now, state.poolTime)) { obstacles = (obstacles ?? []) + [warning] }
-        if master == nil { obstacles = [Self.obstacleWithoutMaster] + (obstacles ?? []) }
+        if let warning = CertificateDesk.warning(in: state, at: max(now, state.poolTime)) {
+            blockedReasons = (blockedReasons ?? []) + [warning]
+        }
+        if master == nil { blockedReasons = [Self.blockedReasonWithoutMaster] + (blockedReasons ?? []) }
     }
 
-    private static let obstacleWithoutMaster = """
+    private static let blockedReasonWithoutMaster = """
         The pool has no Server Pool Master, so nothing can be changed. Start the agents that are down. \
         More than half of the voting servers must be running. If too many servers are lost for good, read `ovm pool recover --help`.
         """
@@ -40,18 +42,18 @@ extension PoolDocument {
         let servers = state.activeServers
         let machines = state.storedMachines.reduce(into: [MachineStatus: Int]()) { $0[$1.status, default: 0] += 1 }
         let sorted = servers.sorted { $0.name < $1.name }
-        var obstacles = sorted.compactMap { server -> String? in
+        var blockedReasons = sorted.compactMap { server -> String? in
             switch ServerStatusWord(server) {
-            case .blocked: state.obstacle(of: server)
-            case .unreachable: state.obstacle(of: server).map { "Server \(server.name) is unreachable. \($0)" }
+            case .blocked: state.blockedReason(of: server)
+            case .unreachable: state.blockedReason(of: server).map { "Server \(server.name) is unreachable. \($0)" }
             case .dead, .joining, .stopped, .maintenance, .active: nil
             }
         }
         for server in sorted {
-            obstacles += FailedCheckDocument.list(of: server, state).map { "Server \(server.name): \($0.cause) \($0.cure)" }
+            blockedReasons += FailedCheckDocument.list(of: server, state).map { "Server \(server.name): \($0.cause) \($0.remedy)" }
         }
         for repository in state.repositories where repository.job == nil && state.space(of: repository) == nil {
-            obstacles.append(
+            blockedReasons.append(
                 """
                 No server sees repository "\(repository.name)". Mount or connect its storage. `ovm storage show \(repository.name)` \
                 has the details.
@@ -69,7 +71,8 @@ extension PoolDocument {
             machines: MachineCountsDocument(
                 total: state.machineCount, byStatus: Dictionary(uniqueKeysWithValues: machines.map { ($0.rawValue, $1) })),
             capacity: usable.reduce(.none) { $0 + ResourcesDocument(capacityOf: $1, overcommitRatio: state.overcommitRatio) },
-            free: usable.reduce(.none) { $0 + ResourcesDocument(freeOn: $1, state) }, obstacles: obstacles.isEmpty ? nil : obstacles)
+            free: usable.reduce(.none) { $0 + ResourcesDocument(freeOn: $1, state) },
+            blockedReasons: blockedReasons.isEmpty ? nil : blockedReasons)
     }
 }
 
@@ -79,7 +82,7 @@ extension PoolSettingsDocument {
         self.init(
             overcommitRatio: settings.overcommitRatio, voterLimit: settings.voterLimit,
             voterReplacementSeconds: settings.voterReplacement.components.seconds,
-            releasedPaths: settings.releasedPaths.isEmpty ? nil : settings.releasedPaths, changedAt: settings.changedAt.number)
+            allowedDiskPaths: settings.allowedDiskPaths.isEmpty ? nil : settings.allowedDiskPaths, changedAt: settings.changedAt.number)
         voters = settings.voters.isEmpty ? nil : settings.voters.compactMap { state.nameOfServer($0)?.text }.sorted()
     }
 }

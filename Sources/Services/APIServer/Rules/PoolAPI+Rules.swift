@@ -27,9 +27,9 @@ extension PoolAPI {
             RuleDocument(try state.rule(atPath: definition.name.text), state, isComplete: true)
         }
         return .json(
-            Answered(made.document, answer: made.answer), status: 201,
+            Answered(made.document, meta: made.meta), status: 201,
             headers: [APIReply.Header("Location", "/v1/rules/\(PercentText.encode(definition.name.text))")]
-                + APIReply.headers(of: made.answer))
+                + APIReply.headers(of: made.meta))
     }
 
     func changeRule(_ request: APIRequest) async throws(APIRefusal) -> APIReply {

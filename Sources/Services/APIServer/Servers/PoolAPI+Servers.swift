@@ -23,7 +23,7 @@ extension PoolAPI {
 
     func changeMaintenance(_ request: APIRequest, isOn: Bool) async throws(APIRefusal) -> APIReply {
         let written = try await write(.server(try Self.server(request), .maintenance(isOn: isOn)), for: request)
-        let read = try await look(.stale, seenBy: written.sight, about: request.subject, Self.outlook(of: request))
+        let read = try await look(.stale, seenBy: written.visibility, about: request.subject, Self.outlook(of: request))
         return reply(read.document.document, read)
     }
 
@@ -33,11 +33,11 @@ extension PoolAPI {
         guard declaration.session > 0 else {
             throw APIRefusal(
                 .badRequest, cause: "The field `session` in the request cannot be 0.",
-                cure: "Send `GET /v1/servers/NAME`, and copy `session.number` from the answer.")
+                remedy: "Send `GET /v1/servers/NAME`, and copy `session.number` from the answer.")
         }
         let written = try await write(
             .server(try Self.server(request), .declareDead(SessionNumber(declaration.session))), for: request, body: body)
-        let read = try await look(.stale, seenBy: written.sight, about: request.subject, Self.outlook(of: request))
+        let read = try await look(.stale, seenBy: written.visibility, about: request.subject, Self.outlook(of: request))
         return reply(read.document.document, read)
     }
 

@@ -34,7 +34,7 @@ extension ProcessorFacts {
         guard let facts else {
             throw APIRefusal(
                 .badRequest, cause: "The field `processor` has an invalid value.",
-                cure: "Use printable ASCII for the vendor and the model. "
+                remedy: "Use printable ASCII for the vendor and the model. "
                     + "The numbers of sockets, cores, threads and NUMA nodes must be from 1 to \(Self.counts.upperBound).")
         }
         self = facts

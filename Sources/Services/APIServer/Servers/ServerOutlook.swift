@@ -16,7 +16,7 @@ struct ServerOutlook: Sendable {
         var document = ServerDocument(server, state, master: master, voters: voters)
         let machines = state.machines(on: server.id).sorted { $0.name < $1.name }
         document.machines = machines.prefix(APILimits.machinesOfServer).map {
-            PlacedMachineDocument(name: $0.name.text, status: $0.status.rawValue, obstacle: obstacle(to: $0))
+            PlacedMachineDocument(name: $0.name.text, status: $0.status.rawValue, blockedReason: blockedReason(to: $0))
         }
         document.processorGaps = state.processorGaps(from: server)
         return document
@@ -24,7 +24,7 @@ struct ServerOutlook: Sendable {
 
     /// The reason why no other server could run a machine now; nil if one could. Each machine is checked alone, with the function that
     /// places starts. All machines together may need more resources than are free.
-    private func obstacle(to machine: VirtualMachine) -> String? {
+    private func blockedReason(to machine: VirtualMachine) -> String? {
         let decision = state.decidePlacement(for: machine, without: [server.id])
         guard decision.chosen == nil else { return nil }
         let reasons = decision.verdicts.filter { $0.server != server.id }.compactMap { verdict -> String? in

@@ -20,7 +20,7 @@ enum ServerStatusWord: String, CaseIterable {
     case active
 
     init(_ server: Server) {
-        if server.obstacle != nil {
+        if server.blockedReason != nil {
             self = .blocked
         } else if server.death != nil {
             self = .dead
@@ -40,9 +40,9 @@ enum ServerStatusWord: String, CaseIterable {
 
 extension PoolView {
     /// The reason why a server does not work, or what an operator must do then. Nil if it works.
-    func obstacle(of server: Server) -> String? {
+    func blockedReason(of server: Server) -> String? {
         switch ServerStatusWord(server) {
-        case .blocked: server.obstacle
+        case .blocked: server.blockedReason
         case .dead where server.mustJoinAgain:
             """
             Server \(server.name) cannot connect, because `ovm pool recover` has excluded it from the pool. Run `ovm server \
@@ -53,7 +53,7 @@ extension PoolView {
             Reboot server \(server.name) to bring it back into the pool. If the server is gone for good, run `ovm server remove \
             \(server.name)`.
             """
-        case .unreachable, .stopped: directory[server.id].cureOfSilence
+        case .unreachable, .stopped: directory[server.id].remedyOfSilence
         case .joining, .maintenance, .active: nil
         }
     }
@@ -68,8 +68,8 @@ extension ServerDocument {
         self.init(
             id: server.id.number, name: server.name.text, roles: server.roles.words, status: ServerStatusWord(server).rawValue,
             isMaster: server.id == master, isReachable: server.isSessionOpen && server.isReachable, inMaintenance: server.isInMaintenance,
-            peerAddress: server.peerAddress, queryAddress: server.queryAddress, key: server.key.description,
-            obstacle: state.obstacle(of: server),
+            peerAddress: server.peerAddress, apiAddress: server.apiAddress, key: server.key.description,
+            blockedReason: state.blockedReason(of: server),
             session: server.boot.map { boot in
                 SessionDocument(
                     number: server.session.number, boot: boot.description, agentVersion: server.agentVersion, isOpen: server.isSessionOpen)
@@ -79,15 +79,15 @@ extension ServerDocument {
             free: ResourcesDocument(freeOn: server, state), overcommittedMiB: missing > .zero ? missing.count : nil,
             machineCount: state.reservations(on: server.id).machines, joinedAt: APITime(server.joinedAt),
             hardware: server.hardware?.description,
-            strays: server.strays.isEmpty ? nil : Self.strays(of: server, state))
+            unmanagedDomains: server.unmanagedDomains.isEmpty ? nil : Self.unmanagedDomains(of: server, state))
         isVoter = voters?.contains(server.id)
         let failed = FailedCheckDocument.list(of: server, state)
         failedChecks = failed.isEmpty ? nil : failed
     }
 
-    private static func strays(of server: Server, _ state: PoolView) -> [StrayDocument] {
-        server.strays.compactMap { stray in
-            state.machine(stray.machine).map { StrayDocument(machine: $0.name.text, domain: stray.domain) }
+    private static func unmanagedDomains(of server: Server, _ state: PoolView) -> [UnmanagedDomainDocument] {
+        server.unmanagedDomains.compactMap { unmanagedDomain in
+            state.machine(unmanagedDomain.machine).map { UnmanagedDomainDocument(machine: $0.name.text, domain: unmanagedDomain.domain) }
         }.sorted { $0.machine.utf8.lexicographicallyPrecedes($1.machine.utf8) }
     }
 }
@@ -116,7 +116,7 @@ extension ServerListDocument {
 extension MemberDocument {
     init(_ server: Server) {
         self.init(
-            id: server.id.number, name: server.name.text, peerAddress: server.peerAddress, queryAddress: server.queryAddress,
+            id: server.id.number, name: server.name.text, peerAddress: server.peerAddress, apiAddress: server.apiAddress,
             key: server.key.description)
     }
 }

@@ -14,7 +14,7 @@ extension PoolAPI {
         guard person.role != .missing else {
             throw APIRefusal(
                 .forbidden, cause: "None of your groups at the identity provider gives you access to this pool.",
-                cure: "Ask an administrator to add you to a group that has a role in this pool.")
+                remedy: "Ask an administrator to add you to a group that has a role in this pool.")
         }
         // The account and its groups are compared with the directory, and not shown.
         let known = try await look(.linearizable, seenBy: .everything) { state, context throws(APIRefusal) in
@@ -38,7 +38,7 @@ extension PoolAPI {
         guard let name = person.name else {
             throw APIRefusal(
                 .forbidden, cause: "The identity provider sent no valid name for your new account.",
-                cure: "Ask an administrator to correct `nameClaim` in sso.json, or to create an account for you.")
+                remedy: "Ask an administrator to correct `nameClaim` in sso.json, or to create an account for you.")
         }
         let role: OperatorRole = if case .role(let given) = person.role { given } else { .viewer }
         // An account with this name may exist already. It belongs to somebody else until an administrator connects it.
@@ -52,7 +52,7 @@ extension PoolAPI {
         let subject = APIRefusal.shown(person.identity.subject)
         return APIRefusal(
             .forbidden, cause: "No account of this pool is linked to your single sign-on identity (subject \(subject)).",
-            cure: "Send this message to an administrator, who can link your account: `ovm account set NAME --sso SUBJECT`.")
+            remedy: "Send this message to an administrator, who can link your account: `ovm account set NAME --sso SUBJECT`.")
     }
 
     /// Writes a command that the directory has decided. The agent is responsible for it, because the person may not change accounts.

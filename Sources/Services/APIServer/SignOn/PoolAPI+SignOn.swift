@@ -58,7 +58,7 @@ extension PoolAPI {
             throw APIRefusal(SignOnFailure.refused(cause: cause))
         }
         guard let code = request.query["code"], !code.isEmpty else {
-            throw APIRefusal(.badRequest, cause: "The identity provider sent no authorization code.", cure: "Log in again.")
+            throw APIRefusal(.badRequest, cause: "The identity provider sent no authorization code.", remedy: "Log in again.")
         }
         return try await asking { port throws(SignOnFailure) in
             // The answer can name its provider (RFC 9207). Another one could have sent the browser here to get the code.
@@ -73,7 +73,7 @@ extension PoolAPI {
 
     private static let otherBrowser = APIRefusal(
         .forbidden, cause: "The login took longer than 10 minutes, or it began in another browser.",
-        cure: "Log in again at /v1/sso/login.")
+        remedy: "Log in again at /v1/sso/login.")
 
     /// The address of this server as the browser knows it. The provider sends browsers only to addresses that it has in its settings.
     private static func answerAddress(_ request: APIRequest) throws(APIRefusal) -> String {
@@ -131,14 +131,15 @@ extension PoolAPI {
 extension APIRefusal {
     init(_ failure: SignOnFailure) {
         switch failure {
-        case .absent: self.init(.notFound, cause: failure.cause, cure: failure.cure)
+        case .absent: self.init(.notFound, cause: failure.cause, remedy: failure.remedy)
         // The cause can name files of this server, and the caller is still unknown. The log has it.
         case .notConfigured:
-            self.init(.providerUnavailable, cause: "This server's single sign-on settings (sso.json) are not valid.", cure: failure.cure)
-        case .unavailable, .unsuitable: self.init(.providerUnavailable, cause: failure.cause, cure: failure.cure)
-        case .refused, .mismatched: self.init(.forbidden, cause: failure.cause, cure: failure.cure)
+            self.init(
+                .providerUnavailable, cause: "This server's single sign-on settings (sso.json) are not valid.", remedy: failure.remedy)
+        case .unavailable, .unsuitable: self.init(.providerUnavailable, cause: failure.cause, remedy: failure.remedy)
+        case .refused, .mismatched: self.init(.forbidden, cause: failure.cause, remedy: failure.remedy)
         case .tooMany:
-            self.init(.tooMany, cause: failure.cause, cure: failure.cure)
+            self.init(.tooMany, cause: failure.cause, remedy: failure.remedy)
             retryAfterSeconds = 5
         }
     }

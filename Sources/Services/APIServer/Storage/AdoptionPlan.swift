@@ -19,7 +19,7 @@ enum AdoptionStatusWord: String, CaseIterable {
 /// The content of a repository of a pool or of Oracle VM 2.x, with the command that adopts each new object.
 struct AdoptionPlan: Sendable {
     /// The new object of a step. Its files stay where they are.
-    enum Wish: Sendable {
+    enum Request: Sendable {
         case volume(OracleRepository.Volume, VolumeKind)
         case template(OracleRepository.Machine)
         case machine(OracleRepository.Machine)
@@ -31,7 +31,7 @@ struct AdoptionPlan: Sendable {
     struct Step: Sendable {
         var document: AdoptedObjectDocument
         /// Nil if there is nothing to do.
-        var wish: Wish?
+        var wish: Request?
     }
 
     private(set) var steps: [Step] = []
@@ -126,7 +126,7 @@ struct AdoptionPlan: Sendable {
         add(word, volume.file.path, volume.name, volume.isPresent ? nil : .volume(volume, kind))
     }
 
-    private mutating func add(_ machine: OracleRepository.Machine, _ word: AdoptedKindWord, _ wish: Wish) {
+    private mutating func add(_ machine: OracleRepository.Machine, _ word: AdoptedKindWord, _ wish: Request) {
         add(word, machine.folder, machine.name, machine.isPresent ? nil : wish)
         guard machine.isPublic, !machine.isPresent else { return }
         let advice = "To share the machine, assign it to a group: `ovm vm set \(machine.name) --group GROUP`."
@@ -134,7 +134,7 @@ struct AdoptionPlan: Sendable {
             "This virtual machine was public in Oracle VM, but is not public in this pool. \(advice)")
     }
 
-    private mutating func add(_ kind: AdoptedKindWord, _ source: String, _ name: String, _ wish: Wish?) {
+    private mutating func add(_ kind: AdoptedKindWord, _ source: String, _ name: String, _ wish: Request?) {
         let status: AdoptionStatusWord = wish == nil ? .present : .new
         steps.append(
             Step(document: .init(kind: kind.rawValue, source: source, name: name, status: status.rawValue), wish: wish))
@@ -176,7 +176,7 @@ struct AdoptionPlan: Sendable {
     }
 
     /// Returns the command for a new object.
-    func command(for wish: Wish, _ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
+    func command(for wish: Request, _ review: HypervisorReview) throws(APIRefusal) -> PoolCommand {
         switch wish {
         case .described(let object): return try object.command(review)
         case .file(let volume): return .volume(.numbered(volume), .adoptFile)

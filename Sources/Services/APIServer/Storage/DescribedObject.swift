@@ -123,7 +123,7 @@ struct DescribedObject: Sendable {
         guard let other = repositories.first(where: { $0.place != place && path.hasPrefix($0.place.path(of: "")) }) else {
             throw APIRefusal(
                 .conflict, cause: "The disk \(APIRefusal.shown(path)) of template \"\(name)\" is missing.",
-                cure: "Restore the file, or add its repository with `ovm storage add`. Then adopt the repository again.")
+                remedy: "Restore the file, or add its repository with `ovm storage add`. Then adopt the repository again.")
         }
         var disk = VolumeDefinition(
             name: try VolumeReading.name("\(name)-template\(number)"), kind: .templateDisk, repository: .numbered(other.id),

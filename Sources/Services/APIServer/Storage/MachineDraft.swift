@@ -47,7 +47,7 @@ struct MachineDraft: Sendable {
                     .conflict,
                     cause:
                         "The disk \(disk.virtualDevice) (\(APIRefusal.shown(path))) cannot be copied, because the pool does not manage it.",
-                    cure: "Import an image of the disk with `ovm disk import`, and attach the imported disk instead.")
+                    remedy: "Import an image of the disk with `ovm disk import`, and attach the imported disk instead.")
             }
             guard original.kind == .disk || original.kind == .templateDisk else { continue }
             home = home ?? original.repository
@@ -79,7 +79,7 @@ struct MachineDraft: Sendable {
             throw APIRefusal(
                 .conflict,
                 cause: "The disk \(shared.virtualDevice) is shared with other virtual machines, so it cannot be part of a template.",
-                cure: "Detach the disk first with `ovm vm disk detach`.")
+                remedy: "Detach the disk first with `ovm vm disk detach`.")
         }
         for index in settings.disks.indices where settings.disks[index].isCDROM { settings.disks[index].target = "" }
     }
@@ -138,7 +138,7 @@ struct MachineDraft: Sendable {
         guard let device = settings.freeDisk else {
             throw APIRefusal(
                 .badRequest, cause: "A new virtual machine can have at most 15 disks, including CD drives and template disks.",
-                cure: "Request fewer disks.")
+                remedy: "Request fewer disks.")
         }
         return device
     }
@@ -146,7 +146,7 @@ struct MachineDraft: Sendable {
     private static func wrongKind(_ volume: Volume, expected: String, list: String) -> APIRefusal {
         APIRefusal(
             .badRequest, cause: "The \(volume.nounAndName) cannot be used as \(expected).",
-            cure: "Choose \(expected) from `\(list)`.")
+            remedy: "Choose \(expected) from `\(list)`.")
     }
 
     // MARK: New volumes
@@ -183,7 +183,7 @@ enum NewDisk: Hashable, Sendable {
         default:
             throw APIRefusal(
                 .badRequest, cause: "Each disk in the request needs either `sizeMiB` or `volume`.",
-                cure: "Send the size of a new disk, or the name of an existing one.")
+                remedy: "Send the size of a new disk, or the name of an existing one.")
         }
     }
 }
@@ -203,7 +203,7 @@ private struct VolumeNames: Sendable {
             .conflict,
             cause:
                 "The pool found no free name for the new disk. It tried names like \"\(beginning)-\(word)1\".",
-            cure: "If you no longer need a disk with a similar name, delete that disk. `ovm disk ls` lists the disks.")
+            remedy: "If you no longer need a disk with a similar name, delete that disk. `ovm disk ls` lists the disks.")
     }
 }
 

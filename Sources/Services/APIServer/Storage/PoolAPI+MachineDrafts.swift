@@ -15,8 +15,9 @@ extension PoolAPI {
     /// Writes the configuration that a request describes. Nil if the request has a whole vm.cfg.
     func draft(of wanted: CreateMachineRequest, _ request: APIRequest) async throws(APIRefusal) -> TemplatedDraft? {
         guard wanted.configuration == nil else {
-            if let stray = wanted.settingsWithoutConfiguration.first {
-                throw APIRefusal(.badRequest, cause: "`\(stray)` cannot be combined with `configuration`.", cure: "Omit one of them.")
+            if let unmanagedDomain = wanted.settingsWithoutConfiguration.first {
+                throw APIRefusal(
+                    .badRequest, cause: "`\(unmanagedDomain)` cannot be combined with `configuration`.", remedy: "Omit one of them.")
             }
             return nil
         }
@@ -82,7 +83,7 @@ private struct DraftValues: Sendable {
     init(_ wanted: CreateMachineRequest) throws(APIRefusal) {
         guard let given = wanted.name else {
             throw APIRefusal(
-                .badRequest, cause: "The request has neither a configuration nor a name.", cure: "Send `configuration` or `name`.")
+                .badRequest, cause: "The request has neither a configuration nor a name.", remedy: "Send `configuration` or `name`.")
         }
         let name = try MachineReading.name(given)
         self.name = name
@@ -94,7 +95,7 @@ private struct DraftValues: Sendable {
         template = wanted.template
         guard memory != nil || template != nil else {
             throw APIRefusal(
-                .badRequest, cause: "The request has neither a memory size nor a template.", cure: "Send `memoryMiB` or `template`.")
+                .badRequest, cause: "The request has neither a memory size nor a template.", remedy: "Send `memoryMiB` or `template`.")
         }
         repository = try wanted.repository.map { (name) throws(APIRefusal) in try PoolAPI.repository(named: name) }
         group = try wanted.group.map { (name) throws(APIRefusal) in try PoolAPI.group(named: name) }
@@ -173,7 +174,7 @@ extension FirstBoot {
     fileprivate init(_ wanted: FirstBootRequest, machine: VirtualMachineName) throws(APIRefusal) {
         // The name of a machine can have characters that a host name cannot have.
         let plain = String(machine.text.map { $0 == "." || $0 == "_" ? "-" : $0 }.prefix(63))
-        if wanted.gateway != nil, wanted.address == nil { throw .stray("gateway", with: "`address`", cure: "Add `address`.") }
+        if wanted.gateway != nil, wanted.address == nil { throw .unmanagedDomain("gateway", with: "`address`", remedy: "Add `address`.") }
         self.init(
             hostName: wanted.hostName ?? plain, keys: wanted.keys ?? [], address: wanted.address, gateway: wanted.gateway,
             nameServers: wanted.nameServers ?? [])

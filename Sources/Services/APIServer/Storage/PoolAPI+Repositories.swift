@@ -32,7 +32,7 @@ extension PoolAPI {
             case (nil, let pool?): (.thinPool, pool)
             default:
                 throw APIRefusal(
-                    .badRequest, cause: "A repository needs exactly one location.", cure: "Send either `path` or `thinPool`.")
+                    .badRequest, cause: "A repository needs exactly one location.", remedy: "Send either `path` or `thinPool`.")
             }
         let definition = RepositoryDefinition(
             name: name, place: RepositoryPlace(kind: kind, location: location, identity: MachineReading.randomIdentifier()),
@@ -83,22 +83,22 @@ extension PoolAPI {
     }
 
     /// Refuses a request if this server does not see the repository. The refusal has the address of one that does.
-    static func requireSight(
+    static func requireVisibility(
         of repository: Repository, for request: APIRequest, _ state: PoolView, _ context: AnswerContext
     ) throws(APIRefusal) {
         let servers = state.servers(seeing: repository).filter { $0.isSessionOpen && $0.isReachable }
         guard !servers.contains(where: { $0.id == context.answeredBy }) else { return }
-        guard let server = servers.first else { throw withoutSight(of: repository) }
+        guard let server = servers.first else { throw withoutVisibility(of: repository) }
         let query = request.query.sorted { $0.key < $1.key }.map { "\($0.key)=\(PercentText.encode($0.value))" }
         throw .elsewhere(
             server, request.path + (query.isEmpty ? "" : "?" + query.joined(separator: "&")),
             "This server cannot access repository \"\(repository.name)\".")
     }
 
-    static func withoutSight(of repository: Repository) -> APIRefusal {
+    static func withoutVisibility(of repository: Repository) -> APIRefusal {
         var refusal = APIRefusal(
             .notReady, cause: "No server can access repository \"\(repository.name)\" at the moment.",
-            cure: "Check that the storage is online and mounted on at least one server.")
+            remedy: "Check that the storage is online and mounted on at least one server.")
         refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
         return refusal
     }

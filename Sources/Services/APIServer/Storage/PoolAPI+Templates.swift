@@ -50,8 +50,8 @@ extension PoolAPI {
         let group = try wanted.group.map { (name) throws(APIRefusal) in try Self.group(named: name) }
         switch (wanted.fromMachine, wanted.fromPackage) {
         case (let machine?, nil):
-            if wanted.domainType != nil { throw .stray("domainType", with: "`fromPackage`") }
-            if wanted.format != nil { throw .stray("format", with: "`fromPackage`") }
+            if wanted.domainType != nil { throw .unmanagedDomain("domainType", with: "`fromPackage`") }
+            if wanted.format != nil { throw .unmanagedDomain("format", with: "`fromPackage`") }
             return try await look(request, .linearizable) { state, _ throws(APIRefusal) in
                 let settings = try Self.presentSettings(of: try state.machine(atPath: machine))
                 var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
@@ -71,7 +71,7 @@ extension PoolAPI {
             }.document
         default:
             throw APIRefusal(
-                .badRequest, cause: "A template needs exactly one source.", cure: "Send either `fromMachine` or `fromPackage`.")
+                .badRequest, cause: "A template needs exactly one source.", remedy: "Send either `fromMachine` or `fromPackage`.")
         }
     }
 

@@ -38,15 +38,15 @@ extension PoolAPI {
             metrics.received(bodyOf: part.count)
             upload.offset = try await store(part, of: upload)
         }
-        let ticket = try await keepUploadSeat(for: try await caller(of: request))
+        let ticket = try await keepUploadPermit(for: try await caller(of: request))
         do throws(APIRefusal) {
             try await request.passBody(inPartsOf: APILimits.uploadPartBytes, to: receive)
         } catch {
-            await uploadSeats.leave(ticket)
+            await uploadLimit.leave(ticket)
             throw error
         }
-        await uploadSeats.leave(ticket)
-        return APIReply(status: 204, headers: Self.headers(of: upload) + APIReply.headers(of: read.answer), content: .bytes([]))
+        await uploadLimit.leave(ticket)
+        return APIReply(status: 204, headers: Self.headers(of: upload) + APIReply.headers(of: read.meta), content: .bytes([]))
     }
 
     private func store(_ part: [UInt8], of upload: ExpectedUpload) async throws(APIRefusal) -> Int64 {
@@ -71,7 +71,7 @@ extension PoolAPI {
         guard let version = request.headers[ResumableUpload.versionHeader.lowercased()], version != ResumableUpload.version else { return }
         throw APIRefusal(
             .preconditionFailed, cause: "This server does not support version \(APIRefusal.shown(version)) of the tus upload protocol.",
-            cure: "Use version \(ResumableUpload.version).")
+            remedy: "Use version \(ResumableUpload.version).")
     }
 
     // MARK: Finding
@@ -91,7 +91,7 @@ extension PoolAPI {
             let (job, volume, length) = try state.upload(atPath: id)
             guard request.usable.sees(owner: volume.owner, group: volume.group) else {
                 throw APIRefusal(
-                    .forbidden, cause: "This account is not allowed to change the \(volume.nounAndName).", cure: Self.cureOfForbidden)
+                    .forbidden, cause: "This account is not allowed to change the \(volume.nounAndName).", remedy: Self.remedyOfForbidden)
             }
             guard let server = job.server else { throw Self.withoutServer(job.id, cause: state.task(job.id)?.cause ?? "") }
             guard server == context.answeredBy else {
@@ -112,16 +112,16 @@ extension PoolAPI {
     }
 
     private static var uploadNotReady: APIRefusal {
-        uploadNotReady("This server is not ready to receive the upload yet.", cure: "Try again.")
+        uploadNotReady("This server is not ready to receive the upload yet.", remedy: "Try again.")
     }
 
     static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
         uploadNotReady(
-            "The pool cannot receive the file for task \(task) yet. \(cause)", cure: "Send the file again when a server is available.")
+            "The pool cannot receive the file for task \(task) yet. \(cause)", remedy: "Send the file again when a server is available.")
     }
 
-    private static func uploadNotReady(_ cause: String, cure: String) -> APIRefusal {
-        var refusal = APIRefusal(.notReady, cause: sentence(cause), cure: cure)
+    private static func uploadNotReady(_ cause: String, remedy: String) -> APIRefusal {
+        var refusal = APIRefusal(.notReady, cause: sentence(cause), remedy: remedy)
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }
@@ -131,26 +131,26 @@ extension PoolAPI {
     static func wrongOffset(_ offset: Int64, expected: Int64) -> APIRefusal {
         APIRefusal(
             .conflict, cause: "The server has received \(expected) bytes of the file, but this request starts at byte \(offset).",
-            cure: "Continue at byte \(expected).")
+            remedy: "Continue at byte \(expected).")
     }
 
     static func tooLong(_ length: Int64) -> APIRefusal {
         APIRefusal(
             .tooLarge, cause: "The file is larger than the \(length) bytes that were declared when the upload began.",
-            cure: "Cancel the upload's task, then upload the file again.")
+            remedy: "Cancel the upload's task, then upload the file again.")
     }
 
     static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
         APIRefusal(
             .gone, cause: "The upload (task \(task)) has already ended\(state == .failed ? " with an error" : "").",
-            cure: cause.isEmpty ? "To see whether the file is complete, send GET /v1/volumes." : cause)
+            remedy: cause.isEmpty ? "To see whether the file is complete, send GET /v1/volumes." : cause)
     }
 
     /// Takes a seat for a request that sends a part of a file, because each one needs memory.
-    private func keepUploadSeat(for caller: Caller) async throws(APIRefusal) -> EventStreamSeats.Ticket {
-        let ticket = try await keepSeat(
-            among: uploadSeats, for: caller, "uploads", cure: "Wait until one of the uploads has finished, then try again.")
-        _ = await uploadSeats.take(ticket)
+    private func keepUploadPermit(for caller: Caller) async throws(APIRefusal) -> ConcurrencyLimit.Ticket {
+        let ticket = try await keepPermit(
+            among: uploadLimit, for: caller, "uploads", remedy: "Wait until one of the uploads has finished, then try again.")
+        _ = await uploadLimit.take(ticket)
         return ticket
     }
 }
@@ -174,7 +174,7 @@ extension PoolView {
         guard task.state.hasEnded else {
             throw APIRefusal(
                 .notFound, cause: "Task \(task.id) is not an upload.",
-                cure:
+                remedy:
                     """
                     To find the upload URL of a disk or an ISO file, send GET /v1/volumes/{name} and read the field `uploadTo`.
                     """
@@ -187,8 +187,8 @@ extension PoolView {
 extension APIRefusal {
     /// The refusal with the address of a server that can answer.
     static func elsewhere(_ server: Server?, _ path: String, _ cause: String) -> APIRefusal {
-        let address = server.map { "https://\($0.queryAddress)\(path)" }
-        var refusal = APIRefusal(.elsewhere, cause: cause, cure: "Send the request to \(address ?? "that server").")
+        let address = server.map { "https://\($0.apiAddress)\(path)" }
+        var refusal = APIRefusal(.elsewhere, cause: cause, remedy: "Send the request to \(address ?? "that server").")
         refusal.location = address
         return refusal
     }
@@ -201,6 +201,6 @@ extension APIRefusal {
             case .wrongOffset: .conflict
             case .full, .other: .storageUnavailable
             }
-        self.init(kind, cause: PoolAPI.sentence(parts.first ?? error.message), cure: parts.count > 1 ? parts[1] : "")
+        self.init(kind, cause: PoolAPI.sentence(parts.first ?? error.message), remedy: parts.count > 1 ? parts[1] : "")
     }
 }

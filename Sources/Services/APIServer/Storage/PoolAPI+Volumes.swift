@@ -105,10 +105,10 @@ extension ChangeVolumeRequest {
 
 extension APIRefusal {
     /// The refusal for a value that would be ignored.
-    static func stray(_ name: String, with other: String, cure: String? = nil) -> APIRefusal {
+    static func unmanagedDomain(_ name: String, with other: String, remedy: String? = nil) -> APIRefusal {
         APIRefusal(
             .badRequest, cause: "The field `\(name)` is allowed only together with \(other).",
-            cure: cure ?? "Omit `\(name)`.")
+            remedy: remedy ?? "Omit `\(name)`.")
     }
 }
 
@@ -159,12 +159,12 @@ struct VolumeReading: Hashable, Sendable {
         let name = APIRefusal.shown(member.name)
         if isRaw, member.format != .raw {
             throw APIRefusal(
-                .conflict, cause: "\(name) is not raw data. It has the format \(member.format.rawValue).", cure: "Omit `--format`.")
+                .conflict, cause: "\(name) is not raw data. It has the format \(member.format.rawValue).", remedy: "Omit `--format`.")
         }
         guard member.isUnrecognised, !isRaw else { return }
         throw APIRefusal(
             .conflict, cause: "\(name) is no known disk image, and has no known and complete partition table or file system.",
-            cure: "Check that you have the right file, and all of it. To use it as it is, add `--format raw` (in the API, `format`).")
+            remedy: "Check that you have the right file, and all of it. To use it as it is, add `--format raw` (in the API, `format`).")
     }
 
     private static func origin(_ wanted: CreateVolumeRequest, _ restored: Mebibytes) throws(APIRefusal) -> Origin {
@@ -178,21 +178,21 @@ struct VolumeReading: Hashable, Sendable {
         ]
         // A checksum that nobody checks would be worse than none.
         if wanted.sha256 != nil, wanted.url == nil {
-            throw .stray(
-                "sha256", with: "`url`", cure: wanted.upload == nil ? nil : "For an upload, use the field `upload.sha256` instead.")
+            throw .unmanagedDomain(
+                "sha256", with: "`url`", remedy: wanted.upload == nil ? nil : "For an upload, use the field `upload.sha256` instead.")
         }
-        if wanted.member != nil, wanted.importFrom == nil { throw .stray("member", with: "`importFrom`") }
+        if wanted.member != nil, wanted.importFrom == nil { throw .unmanagedDomain("member", with: "`importFrom`") }
         if wanted.restoreFrom != nil, wanted.repository == nil {
-            throw .stray("restoreFrom", with: "`repository`", cure: "Add `repository`.")
+            throw .unmanagedDomain("restoreFrom", with: "`repository`", remedy: "Add `repository`.")
         }
         if wanted.format != nil, wanted.upload == nil, wanted.url ?? wanted.importFrom == nil {
-            throw .stray("format", with: "`upload`, `url` or `importFrom`")
+            throw .unmanagedDomain("format", with: "`upload`, `url` or `importFrom`")
         }
         let given = origins.compactMap { $0 }
         guard given.count == 1, let origin = given.first else {
             throw APIRefusal(
                 .badRequest, cause: "The request has \(given.isEmpty ? "no source" : "several sources") for the volume.",
-                cure: "Send exactly one of `sizeMiB`, `copyOf`, `url`, `upload`, `importFrom` or `restoreFrom`.")
+                remedy: "Send exactly one of `sizeMiB`, `copyOf`, `url`, `upload`, `importFrom` or `restoreFrom`.")
         }
         return origin
     }
@@ -248,13 +248,13 @@ struct VolumeReading: Hashable, Sendable {
         throw APIRefusal(
             .badRequest,
             cause: "\"\(package.name)\" \(name == nil ? "contains several disk images" : "has no such disk image. It contains"): \(names).",
-            cure: "Choose one with `--member` (in the API, the field `member`).")
+            remedy: "Choose one with `--member` (in the API, the field `member`).")
     }
 
     static func withoutImages(_ volume: Volume) -> APIRefusal {
         APIRefusal(
             .conflict,
             cause: "The \(volume.nounAndName) \(volume.state.job == nil ? "cannot be imported as a disk" : "is not ready").",
-            cure: volume.state.job == nil ? "Upload a disk image or an OVA file." : "Wait until it is ready, then try again.")
+            remedy: volume.state.job == nil ? "Upload a disk image or an OVA file." : "Wait until it is ready, then try again.")
     }
 }

@@ -23,8 +23,8 @@ extension PoolView {
             throw repositories.isEmpty
                 ? APIRefusal(
                     .conflict, cause: "The pool has no storage yet.",
-                    cure: "Add a folder that all servers can access: `ovm storage add /OVS`.")
-                : APIRefusal(.conflict, cause: "No repository is ready.", cure: "Check the status of the repositories: `ovm storage ls`.")
+                    remedy: "Add a folder that all servers can access: `ovm storage add /OVS`.")
+                : APIRefusal(.conflict, cause: "No repository is ready.", remedy: "Check the status of the repositories: `ovm storage ls`.")
         }
         return chosen.repository
     }

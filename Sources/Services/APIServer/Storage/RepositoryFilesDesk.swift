@@ -42,7 +42,7 @@ struct RepositoryFilesDesk {
         guard read.document.0.isComplete else {
             throw APIRefusal(
                 .forbidden, cause: "The bin has the disks of all groups, so this account may not see it.",
-                cure: "Ask someone with the role `manager` to run `ovm disk restore NAME`.")
+                remedy: "Ask someone with the role `manager` to run `ovm disk restore NAME`.")
         }
         do throws(VolumeError) { return (read, try await api.volumes.bin(of: read.document.1.place)) } catch { throw APIRefusal(error) }
     }
@@ -72,7 +72,7 @@ struct RepositoryFilesDesk {
     {
         try await api.look(request, consistency) { state, context throws(APIRefusal) in
             let repository = try state.repository(atPath: name)
-            try PoolAPI.requireSight(of: repository, for: request, state, context)
+            try PoolAPI.requireVisibility(of: repository, for: request, state, context)
             return (state, repository)
         }
     }

@@ -99,7 +99,7 @@ extension PoolView {
         guard let task = volume.state.job, let job = storageJob(task), case .make(volume.id, .upload) = job.subject,
             let server = job.server.flatMap({ self.server($0) })
         else { return nil }
-        return "https://\(server.queryAddress)/v1/uploads/\(task)"
+        return "https://\(server.apiAddress)/v1/uploads/\(task)"
     }
 
     /// Finds the repository that a path or a document names.

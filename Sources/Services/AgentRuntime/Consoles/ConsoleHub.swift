@@ -12,15 +12,15 @@ actor ConsoleHub {
     }
 
     /// The state of one viewer.
-    private struct Seat {
+    private struct Permit {
         var kept: [UInt8] = []
         var lost = 0
         var reader: CheckedContinuation<Void, Never>?
     }
 
     private var state = State.opening
-    private var seats: [UInt64: Seat] = [:]
-    private var lastSeat: UInt64 = 0
+    private var permits: [UInt64: Permit] = [:]
+    private var lastPermit: UInt64 = 0
     private var joining: [CheckedContinuation<Void, Never>] = []
 
     /// The viewers that have closed their streams.
@@ -34,7 +34,7 @@ actor ConsoleHub {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await self.pump(open) }
             group.addTask { [leavings] in
-                for await seat in leavings { await self.leave(seat) }
+                for await permit in leavings { await self.leave(permit) }
             }
             await group.next()
             group.cancelAll()
@@ -60,9 +60,9 @@ actor ConsoleHub {
         case .ended(let failure?): throw failure
         case .ended(nil), .opening: return nil
         case .open:
-            lastSeat += 1
-            seats[lastSeat] = Seat()
-            return HubViewer(hub: self, seat: lastSeat, leaving: leaving)
+            lastPermit += 1
+            permits[lastPermit] = Permit()
+            return HubViewer(hub: self, permit: lastPermit, leaving: leaving)
         }
     }
 
@@ -71,41 +71,41 @@ actor ConsoleHub {
 
     // MARK: One viewer
 
-    func read(_ seat: UInt64) async throws(ConsoleFailure) -> [UInt8]? {
+    func read(_ permit: UInt64) async throws(ConsoleFailure) -> [UInt8]? {
         while true {
-            if let bytes = take(seat) { return bytes }
+            if let bytes = take(permit) { return bytes }
             if case .ended(let failure) = state {
                 if let failure { throw failure }
                 return nil
             }
-            guard seats[seat] != nil else { return nil }
-            await withCheckedContinuation { seats[seat]?.reader = $0 }
+            guard permits[permit] != nil else { return nil }
+            await withCheckedContinuation { permits[permit]?.reader = $0 }
         }
     }
 
-    private func take(_ seat: UInt64) -> [UInt8]? {
-        guard let place = seats[seat] else { return nil }
+    private func take(_ permit: UInt64) -> [UInt8]? {
+        guard let place = permits[permit] else { return nil }
         if place.lost > 0 {
-            seats[seat]?.lost = 0
+            permits[permit]?.lost = 0
             return Array("\r\n[ovm: \(place.lost) bytes of output were skipped here, because your connection could not keep up]\r\n".utf8)
         }
         guard !place.kept.isEmpty else { return nil }
         let bytes = Array(place.kept.prefix(ConsoleLimits.pieceBytes))
-        seats[seat]?.kept.removeFirst(bytes.count)
+        permits[permit]?.kept.removeFirst(bytes.count)
         return bytes
     }
 
-    func write(_ bytes: [UInt8], _ seat: UInt64) async throws(ConsoleFailure) {
+    func write(_ bytes: [UInt8], _ permit: UInt64) async throws(ConsoleFailure) {
         switch state {
-        case .open(let stream) where seats[seat] != nil: try await stream.write(bytes)
+        case .open(let stream) where permits[permit] != nil: try await stream.write(bytes)
         case .ended(let failure?): throw failure
         case .open, .opening, .ended: throw .lost(cause: "The console has ended.")
         }
     }
 
-    private func leave(_ seat: UInt64) {
-        seats.removeValue(forKey: seat)?.reader?.resume()
-        guard seats.isEmpty, case .open(let stream) = state else { return }
+    private func leave(_ permit: UInt64) {
+        permits.removeValue(forKey: permit)?.reader?.resume()
+        guard permits.isEmpty, case .open(let stream) = state else { return }
         // New viewers can no longer join, and open the console again.
         state = .ended(nil)
         stream.close(nil)
@@ -120,19 +120,19 @@ actor ConsoleHub {
     }
 
     private func hand(_ bytes: [UInt8]) {
-        for id in Array(seats.keys) {
-            guard var seat = seats.removeValue(forKey: id) else { continue }
-            seat.kept += bytes
-            let surplus = seat.kept.count - ConsoleLimits.bufferBytes
+        for id in Array(permits.keys) {
+            guard var permit = permits.removeValue(forKey: id) else { continue }
+            permit.kept += bytes
+            let surplus = permit.kept.count - ConsoleLimits.bufferBytes
             if surplus > 0 {
                 // Half of the buffer is discarded at once. Otherwise a viewer that is always slow would cause a move of the whole buffer
                 // for each byte.
-                let gone = min(seat.kept.count, surplus + ConsoleLimits.bufferBytes / 2)
-                seat.kept.removeFirst(gone)
-                seat.lost += gone
+                let gone = min(permit.kept.count, surplus + ConsoleLimits.bufferBytes / 2)
+                permit.kept.removeFirst(gone)
+                permit.lost += gone
             }
-            let reader = seat.reader.take()
-            seats[id] = seat
+            let reader = permit.reader.take()
+            permits[id] = permit
             reader?.resume()
         }
     }
@@ -140,28 +140,28 @@ actor ConsoleHub {
     private func end(_ failure: ConsoleFailure?) {
         if case .ended = state {} else { state = .ended(failure) }
         admit()
-        for id in Array(seats.keys) { seats[id]?.reader.take()?.resume() }
+        for id in Array(permits.keys) { permits[id]?.reader.take()?.resume() }
     }
 }
 
 /// One viewer's stream.
 final class HubViewer: ConsoleStream {
     private let hub: ConsoleHub
-    private let seat: UInt64
+    private let permit: UInt64
     private let leaving: AsyncStream<UInt64>.Continuation
 
-    init(hub: ConsoleHub, seat: UInt64, leaving: AsyncStream<UInt64>.Continuation) {
+    init(hub: ConsoleHub, permit: UInt64, leaving: AsyncStream<UInt64>.Continuation) {
         self.hub = hub
-        self.seat = seat
+        self.permit = permit
         self.leaving = leaving
     }
 
-    deinit { leaving.yield(seat) }
+    deinit { leaving.yield(permit) }
 
     func read() async throws(ConsoleFailure) -> [UInt8]? {
         do {
             return try await withTaskCancellationHandler {
-                try await hub.read(seat)
+                try await hub.read(permit)
             } onCancel: {
                 close(nil)
             }
@@ -172,7 +172,7 @@ final class HubViewer: ConsoleStream {
         }
     }
 
-    func write(_ bytes: [UInt8]) async throws(ConsoleFailure) { try await hub.write(bytes, seat) }
+    func write(_ bytes: [UInt8]) async throws(ConsoleFailure) { try await hub.write(bytes, permit) }
 
-    func close(_ cause: ConsoleFailure?) { leaving.yield(seat) }
+    func close(_ cause: ConsoleFailure?) { leaving.yield(permit) }
 }

@@ -9,5 +9,5 @@ package struct DemoError: Error, Hashable, Sendable {
     package init(_ message: String) { self.message = message }
 
     /// Omits the advice to start agents with systemd, because a demonstration starts its agents itself.
-    init(_ error: ClientError) { message = error.withCureOfNoMaster(nil).lines.joined(separator: "\n  ") }
+    init(_ error: ClientError) { message = error.withRemedyOfNoMaster(nil).lines.joined(separator: "\n  ") }
 }

@@ -33,7 +33,7 @@ package final class DemoPool {
         self.say = say
     }
 
-    static let patience = Duration.seconds(30)
+    static let timeout = Duration.seconds(30)
     static let markerName = "ovm-demo"
 
     // MARK: Processes
@@ -99,7 +99,7 @@ package final class DemoPool {
 
     /// Repeats `look` until it returns a value. Errors are expected in the meantime; the last one is reported after the timeout.
     func wait<Value>(for what: String, _ look: () async throws -> Value?) async throws -> Value {
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = ContinuousClock.now + Self.timeout
         var last = ""
         while ContinuousClock.now < deadline {
             do {

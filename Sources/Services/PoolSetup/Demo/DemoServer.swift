@@ -25,7 +25,7 @@ struct DemoServer: Sendable {
 
     func setup() throws(SetupError) -> ServerSetup {
         try ServerSetup(
-            directory: directory, name: name, peerAddress: peer.description, queryAddress: query.description, hypervisor: .simulated)
+            directory: directory, name: name, peerAddress: peer.description, apiAddress: query.description, hypervisor: .simulated)
     }
 
     mutating func startHost(_ executable: String) throws(EnvironmentError) {

@@ -153,7 +153,7 @@ extension DemoPool {
     private func bringBack(_ number: Int) async throws {
         let name = servers[number].name
         let before = try await get(MachineListDocument.self, "/v1/vms").machines.filter { $0.server == name }.map(\.name)
-        let goal = try await get(Answered<PoolDocument>.self, "/v1/pool").answer.index
+        let goal = try await get(Answered<PoolDocument>.self, "/v1/pool").meta.index
         try servers[number].startAgent(settings.executable)
         try makeClient()
         let index = try await wait(for: "\(name) to catch up") {
@@ -176,7 +176,7 @@ extension DemoPool {
         guard let single = try singleClient(server) else { throw DemoError("The demo did not create its pool. Run the demo again.") }
         do {
             let response = try await single.send(ClientRequest(.GET, "/v1/master"))
-            return try APIJSON.decode(Answered<MasterDocument>.self, from: response.body).answer.index
+            return try APIJSON.decode(Answered<MasterDocument>.self, from: response.body).meta.index
         } catch let error as ClientError {
             throw DemoError(error)
         }

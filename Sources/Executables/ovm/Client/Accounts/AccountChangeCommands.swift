@@ -33,7 +33,7 @@ struct AccountSetCommand: AsyncParsableCommand {
             """)
 
     /// The part of the pool that a viewer sees.
-    enum Sight: String, ExpressibleByArgument, CaseIterable, Sendable {
+    enum Visibility: String, ExpressibleByArgument, CaseIterable, Sendable {
         case pool
         case groups
     }
@@ -42,7 +42,7 @@ struct AccountSetCommand: AsyncParsableCommand {
     @OptionGroup var reason: ReasonOption
     @Argument(help: "The account's name.", completion: .accountNames) var name: String
     @Option(help: "The account's new role.") var role: AccountRole?
-    @Option(help: "What a viewer account can see: the whole pool, or only the objects of its groups.") var sees: Sight?
+    @Option(help: "What a viewer account can see: the whole pool, or only the objects of its groups.") var sees: Visibility?
     @Option(help: ArgumentHelp("Groups to add the account to.", valueName: "group,group"), completion: .groupLists)
     var addGroup: NameListArgument?
     @Option(help: ArgumentHelp("Groups to remove the account from.", valueName: "group,group"), completion: .groupLists)

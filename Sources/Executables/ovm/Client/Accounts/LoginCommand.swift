@@ -122,7 +122,7 @@ struct LoginCommand: AsyncParsableCommand {
 
     /// Reads an address. The port may be missing.
     private static func address(_ text: String) -> NetworkAddress? {
-        NetworkAddress(text) ?? NetworkAddress("\(text):\(NetworkAddress.standardQueryPort)")
+        NetworkAddress(text) ?? NetworkAddress("\(text):\(NetworkAddress.standardAPIPort)")
     }
 }
 

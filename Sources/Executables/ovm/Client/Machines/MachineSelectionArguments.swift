@@ -37,7 +37,7 @@ extension MachineSelector {
 struct BulkConfirmation {
     /// The words before and after the number, as in `This would stop 3 virtual machines by force`.
     let verb: String
-    var manner = ""
+    var mode = ""
     /// Whether the operator gave --yes.
     let isGiven: Bool
 
@@ -45,7 +45,7 @@ struct BulkConfirmation {
     func check(_ names: [String]) throws {
         guard !isGiven else { return }
         let shown = names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and \(names.count - 8) more" : "")
-        let deed = "This would \(verb) \(QuantityText.count(names.count, "virtual machine"))\(manner): \(shown)."
+        let deed = "This would \(verb) \(QuantityText.count(names.count, "virtual machine"))\(mode): \(shown)."
         Console.complain(TextTable.printable("\(deed) Confirm with --yes."))
         throw ExitCode(1)
     }

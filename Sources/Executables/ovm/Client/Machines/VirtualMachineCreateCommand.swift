@@ -199,7 +199,7 @@ struct NewMachine {
 
     private static let pause = Duration.milliseconds(200)
     /// A start usually begins within this time, and its obstacles before that are of no interest.
-    private static let patience = Duration.seconds(2)
+    private static let timeout = Duration.seconds(2)
 
     /// Waits for the disks, and for the start, and prints the virtual machine.
     func show(_ client: PoolClient, _ console: Console) async throws {
@@ -229,7 +229,7 @@ struct NewMachine {
         let name = made.machine.name
         do throws(ClientError) {
             let explanation = try await client.explain(name)
-            guard explanation.chosen == nil || explanation.obstacle != nil else { return }
+            guard explanation.chosen == nil || explanation.blockedReason != nil else { return }
             Console.note(TextTable.printable("Warning: \(name) cannot start now. `ovm vm explain \(name)` shows why.") + "\n")
         } catch {
             // The machine exists. A failed check must not make the command look failed.
@@ -251,8 +251,8 @@ struct NewMachine {
                 if let task = machine.task {
                     _ = try await client.follow(task)
                 } else {
-                    guard let obstacle = machine.obstacle, machine.status != "Error" else { return machine }
-                    if obstacle != shown, ContinuousClock.now - begin > Self.patience {
+                    guard let blockedReason = machine.blockedReason, machine.status != "Error" else { return machine }
+                    if blockedReason != shown, ContinuousClock.now - begin > Self.timeout {
                         if shown == nil {
                             Console.note(
                                 """
@@ -260,8 +260,8 @@ struct NewMachine {
                                 """
                             )
                         }
-                        Console.note(TextTable.printable("\(name): \(obstacle)") + "\n")
-                        shown = obstacle
+                        Console.note(TextTable.printable("\(name): \(blockedReason)") + "\n")
+                        shown = blockedReason
                     }
                     try await Task.sleep(for: Self.pause)
                 }

@@ -42,8 +42,8 @@ struct VirtualMachineDeleteCommand: AsyncParsableCommand {
 
     private func deleteMany(_ client: PoolClient, _ console: Console) async throws {
         let names = try await selection.selector.some(client)
-        let manner = withDisks ? " with their disks" : ""
-        try BulkConfirmation(verb: "delete", manner: manner, isGiven: yes).check(names)
+        let mode = withDisks ? " with their disks" : ""
+        try BulkConfirmation(verb: "delete", mode: mode, isGiven: yes).check(names)
         let line = { (machine: MachineDocument) in TextTable.printable("\(machine.name) was deleted.") + "\n" }
         try await MachineBulk.show(names, console, line: line) { name throws(ClientError) in
             // The virtual machine is read first, because after the deletion there is nothing left to print.

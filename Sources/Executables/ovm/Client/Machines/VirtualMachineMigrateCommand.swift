@@ -49,7 +49,7 @@ struct VirtualMachineMigrateCommand: AsyncParsableCommand {
             }
             let found = try await client.checkMigration(of: name, to: to)
             try console.show(found) { ExplanationText.text(of: found) }
-            if found.chosen == nil || found.obstacle != nil { throw ExitCode(1) }
+            if found.chosen == nil || found.blockedReason != nil { throw ExitCode(1) }
         }
     }
 }

@@ -26,7 +26,7 @@ struct EndOptions: ParsableArguments {
 
     /// Returns the confirmation that the command needs for several virtual machines; nil without --force.
     func confirmation(_ verb: String) -> BulkConfirmation? {
-        force ? BulkConfirmation(verb: verb, manner: " by force", isGiven: yes) : nil
+        force ? BulkConfirmation(verb: verb, mode: " by force", isGiven: yes) : nil
     }
 }
 

@@ -109,7 +109,7 @@ struct PoolSetCommand: AsyncParsableCommand {
     func run() async throws {
         var change = ChangeSettingsRequest(
             overcommitRatio: cpuOvercommit, voterLimit: voterLimit, voterReplacementSeconds: voterReplacement?.seconds,
-            release: allowed.isEmpty ? nil : allowed, unrelease: disallowed.isEmpty ? nil : disallowed,
+            allowDiskPaths: allowed.isEmpty ? nil : allowed, disallowDiskPaths: disallowed.isEmpty ? nil : disallowed,
             correctTime: correctTime ? true : nil)
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in

@@ -13,12 +13,12 @@ package struct ConsoleSession: Sendable {
     let machine: VirtualMachineID
     let opening: WebSocketOpening
     let stream: any ConsoleStream
-    let seat: EventStreamSeats.Ticket
+    let permit: ConcurrencyLimit.Ticket
 
     /// Transfers data between client and console. Ends when one side closes, the caller loses the right to the console, or the task is
     /// cancelled.
     func run(over socket: any ConsoleStream) async {
-        guard await service.consoleSeats.take(seat) else {
+        guard await service.consoleLimit.take(permit) else {
             stream.close(nil)
             return socket.close(.lost(cause: "The console took too long to open."))
         }
@@ -28,7 +28,7 @@ package struct ConsoleSession: Sendable {
             await ConsoleRelay.run(socket, stream)
             group.cancelAll()
         }
-        await service.consoleSeats.leave(seat)
+        await service.consoleLimit.leave(permit)
     }
 
     /// Ends the session when the caller loses the right to it, or when the agent is told to stop.

@@ -25,16 +25,16 @@ extension PoolAPI {
         // The text comes from the guest. The headers keep a browser from showing it as a web page.
         var reply = APIReply.text(String(decoding: bytes, as: UTF8.self))
         reply.headers += [APIReply.Header("X-Content-Type-Options", "nosniff"), APIReply.Header("Cache-Control", "no-store")]
-        reply.headers += APIReply.headers(of: read.answer) + Self.headers(ofAge: read.age, consistency)
+        reply.headers += APIReply.headers(of: read.meta) + Self.headers(ofAge: read.age, consistency)
         return reply
     }
 
     private func openSocket(_ kind: ConsoleKind, _ request: APIRequest) async throws(APIRefusal) -> APIReply {
         let opening = try WebSocketOpening(request)
-        let seat = try await keepSeat(among: consoleSeats, for: try await caller(of: request), "open consoles")
+        let permit = try await keepPermit(among: consoleLimit, for: try await caller(of: request), "open consoles")
         let (stream, read) = try await open(kind, request, .linearizable)
         let machine = read.document.wanted.machine
-        let session = ConsoleSession(service: self, request: request, machine: machine, opening: opening, stream: stream, seat: seat)
+        let session = ConsoleSession(service: self, request: request, machine: machine, opening: opening, stream: stream, permit: permit)
         return APIReply(status: 101, headers: [], content: .console(session))
     }
 
@@ -51,7 +51,8 @@ extension PoolAPI {
             // The state machine checks this too, but only when the user is recorded. The console would already be open by then.
             guard request.usable.sees(machine) else {
                 throw APIRefusal(
-                    .forbidden, cause: "This account is not allowed to open the console of \(machine.name).", cure: Self.cureOfForbidden)
+                    .forbidden, cause: "This account is not allowed to open the console of \(machine.name).", remedy: Self.remedyOfForbidden
+                )
             }
             guard let place = state.consolePlace(of: machine, kind) else { throw Self.withoutConsole(machine) }
             let principal = String(decoding: caller.principal.description.utf8.prefix(ConsoleLimits.principalBytes), as: UTF8.self)
@@ -79,7 +80,7 @@ extension PoolAPI {
         }
     }
 
-    static let cureOfForbidden = "Ask an administrator for access."
+    static let remedyOfForbidden = "Ask an administrator for access."
 
     static func withoutConsole(_ machine: VirtualMachine) -> APIRefusal { withoutConsole(machine.name.text, machine.status.rawValue) }
 
@@ -87,7 +88,7 @@ extension PoolAPI {
         let command = status == MachineStatus.suspended.rawValue ? "resume" : "start"
         return APIRefusal(
             .conflict, cause: "Virtual machine \(name) has no console, because its status is \(status).",
-            cure: "To \(command) the machine, run `ovm vm \(command) \(name)`.")
+            remedy: "To \(command) the machine, run `ovm vm \(command) \(name)`.")
     }
 }
 
@@ -101,7 +102,7 @@ extension APIRefusal {
             case .notAllowed: .forbidden
             case .lost: .consoleUnreachable
             }
-        self.init(kind, cause: failure.cause, cure: failure.cure)
+        self.init(kind, cause: failure.cause, remedy: failure.remedy)
     }
 }
 

@@ -21,7 +21,7 @@ struct WebSocketOpening: Hashable, Sendable {
         if let origin = request.foreignOrigin {
             throw APIRefusal(
                 .forbidden, cause: "Web pages from \(APIRefusal.shown(origin)) are not allowed to open consoles of this pool.",
-                cure: "Open the console in the pool's own web UI.")
+                remedy: "Open the console in the pool's own web UI.")
         }
         let offered = Self.names(headers["sec-websocket-protocol"])
         guard offered.isEmpty || offered.contains(WebSocketHandshake.subprotocol) else {
@@ -41,7 +41,7 @@ struct WebSocketOpening: Hashable, Sendable {
     static func upgradeRequired(_ path: String) -> APIRefusal {
         APIRefusal(
             .upgradeRequired, cause: "\(APIRefusal.shown(path)) accepts only WebSocket connections.",
-            cure: "Use `ovm vm console`, or a WebSocket client (protocol version 13).")
+            remedy: "Use `ovm vm console`, or a WebSocket client (protocol version 13).")
     }
 
     /// The head of the answer 101.

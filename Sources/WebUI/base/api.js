@@ -1,0 +1,92 @@
+// Requests to the pool's API. The browser sends the session in a cookie that scripts cannot read.
+import { readDocument } from "./sentences.js";
+
+/** The reason why a request failed, as a sentence about what happened and one about what to do. */
+export class Problem extends Error {
+  constructor(document) {
+    super(document.detail ?? document.title);
+    this.name = "Problem";
+    this.status = document.status ?? 0;
+    this.type = document.type?.split(":").pop() ?? "";
+    this.title = document.title ?? "The request failed";
+    this.remedy = document.remedy ?? "";
+    this.cause =
+      this.remedy && this.message.endsWith(this.remedy) ? this.message.slice(0, -this.remedy.length).trim() : this.message;
+    this.document = document;
+  }
+}
+
+const connectionLost = () =>
+  new Problem({
+    title: "No connection",
+    detail: "The server did not answer. Try again when the connection is back.",
+    remedy: "Try again when the connection is back.",
+  });
+
+const outcomeUnknown = () =>
+  new Problem({
+    type: "outcome-unknown",
+    title: "No connection",
+    detail: "The server did not answer, so the result is unknown.",
+    remedy: "Check the result when the connection is back.",
+  });
+
+/** Sends a request and returns the answer's document. `path` begins after /v1. Throws a Problem. */
+export async function request(method, path, { body, query, reason, match, signal } = {}) {
+  const headers = {};
+  if (body !== undefined) headers["Content-Type"] = "application/json";
+  if (match) headers["If-Match"] = match;
+  if (reason) headers["Ovm-Reason"] = reason;
+  // The pool does a repeated write only once, so a lost answer does no harm.
+  if (method !== "GET" && !path.startsWith("/session")) headers["Idempotency-Key"] = crypto.randomUUID();
+  const address = `/v1${path}${query ? `?${new URLSearchParams(query)}` : ""}`;
+  const options = { method, headers, signal, body: body === undefined ? undefined : JSON.stringify(body) };
+  let answer;
+  for (let attempt = 0; !answer; attempt += 1) {
+    try {
+      answer = await fetch(address, options);
+    } catch (error) {
+      if (error.name === "AbortError") throw error;
+      if (!headers["Idempotency-Key"]) throw connectionLost();
+      if (attempt > 0) throw outcomeUnknown();
+    }
+  }
+  const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");
+  const text = await answer.text();
+  const document = isJSON ? readDocument(text) : text;
+  if (!answer.ok)
+    throw new Problem(isJSON ? document : { title: answer.statusText, detail: document, status: answer.status });
+  return document;
+}
+
+const LONGEST_REPLAY = 30_000;
+let lastReplay = Promise.resolve();
+
+/** A server restores one earlier moment at a time, and refuses a second request. So such requests wait here for their turn. */
+export function get(path, query, signal) {
+  if (!query?.at && path !== "/pool/diff") return request("GET", path, { query, signal });
+  const answer = lastReplay.then(() => {
+    signal?.throwIfAborted();
+    // A server that was told to stop may still be busy. So only the time limit ends a request that was sent.
+    return request("GET", path, { query, signal: AbortSignal.timeout(LONGEST_REPLAY) });
+  });
+  lastReplay = answer.catch(() => {});
+  return answer;
+}
+
+/** Reads all pages of a list. `found` gets each page as soon as it is there. */
+export async function getAll(path, kind, query = {}, found = () => {}) {
+  const documents = [];
+  let index = Infinity;
+  for (let after; ; ) {
+    const page = await get(path, { ...query, limit: 1000, ...(after && { after }) });
+    documents.push(...page[kind]);
+    index = Math.min(index, page.meta?.index ?? 0);
+    found(page[kind]);
+    after = page.next;
+    if (!after) return { documents, index };
+  }
+}
+
+/** The part of a path that names an object. */
+export const part = encodeURIComponent;

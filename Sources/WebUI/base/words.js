@@ -1,0 +1,132 @@
+// Numbers, times and statuses as people read them.
+
+const number = new Intl.NumberFormat("en");
+export const count = (amount, one, many = `${one}s`) => `${number.format(amount)} ${amount === 1 ? one : many}`;
+export const digits = (amount) => number.format(amount);
+const gigabits = (kilobits) => number.format(Math.round(kilobits / 1e6));
+/** Something that is free, of a whole, in the words of a person. */
+export const bandwidth = (free, whole) => `${gigabits(free)} of ${gigabits(whole)} Gbit/s free`;
+
+/** An amount of memory or disk space, given in MiB. */
+export function size(mebibytes) {
+  if (mebibytes === undefined) return "–";
+  const [amount, unit] =
+    mebibytes >= 1048576 ? [mebibytes / 1048576, "TiB"] : mebibytes >= 1024 ? [mebibytes / 1024, "GiB"] : [mebibytes, "MiB"];
+  return `${number.format(amount < 10 ? Math.round(amount * 10) / 10 : Math.round(amount))} ${unit}`;
+}
+
+/** The same without rounding, as people would type it. */
+export const exactSize = (mebibytes) => (mebibytes % 1024 ? `${mebibytes} MiB` : `${mebibytes / 1024} GiB`);
+
+/**
+ * Reads an amount such as `4 GB`, `512 MB` or `1,5 GiB`. Returns MiB; undefined for any other text.
+ * @param unit the first letter of the unit of a number alone, `m` or `g`; undefined if it needs a unit
+ */
+export function readSize(text, unit) {
+  // At most two decimals: "1,000 GB" is a thousand in one country, and one in another.
+  const found = /^\s*(\d+(?:[.,]\d{1,2})?)\s*(?:([mgt])(?:i?b)?)?\s*$/i.exec(text);
+  const letter = found?.[2] ?? unit;
+  if (!found || !letter) return undefined;
+  const factor = { m: 1, g: 1024, t: 1048576 }[letter.toLowerCase()];
+  return Math.round(Number(found[1].replace(",", ".")) * factor);
+}
+
+export const percent = (share) => `${Math.floor(share * 100)} %`;
+/** A share in millionths, as the pool counts it. */
+export const millionths = (share) => percent(share / 1e6);
+
+export function duration(milliseconds) {
+  const seconds = Math.max(0, Math.round(milliseconds / 1000));
+  if (seconds < 100) return `${seconds} s`;
+  if (seconds < 6000) return `${Math.round(seconds / 60)} min`;
+  if (seconds < 172800) return `${Math.round(seconds / 3600)} h`;
+  return `${Math.round(seconds / 86400)} days`;
+}
+
+const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
+const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
+const whole = new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeStyle: "medium", hourCycle: "h23" });
+
+/** The time of day, with the date if it is not today. */
+export function moment(text) {
+  const time = new Date(text);
+  return time.toDateString() === new Date().toDateString()
+    ? clock.format(time)
+    : `${day.format(time)}, ${clock.format(time)}`;
+}
+export const fullMoment = (text) => whole.format(new Date(text));
+
+/** For each status of a machine: the word, the symbol, and the tone of both. */
+const MACHINE_STATUSES = {
+  Running: ["Running", "running", "good"],
+  PoweredOff: ["Off", "off", "quiet"],
+  Paused: ["Paused", "paused", "held"],
+  Suspended: ["Suspended", "suspended", "held"],
+  Error: ["Error", "error", "bad"],
+  Unknown: ["Unknown", "unknown", "warn"],
+  Initializing: ["Starting", "busy", "busy"],
+  ShuttingDown: ["Shutting down", "busy", "busy"],
+  Rebooting: ["Rebooting", "busy", "busy"],
+  Pausing: ["Pausing", "busy", "busy"],
+  Unpausing: ["Unpausing", "busy", "busy"],
+  Suspending: ["Suspending", "busy", "busy"],
+  Resuming: ["Resuming", "busy", "busy"],
+  Migrating: ["Migrating", "busy", "busy"],
+};
+const SERVER_STATUSES = {
+  active: ["Active", "running", "good"],
+  maintenance: ["Maintenance", "held", "held"],
+  stopped: ["Agent stopped", "off", "warn"],
+  joining: ["Joining", "busy", "busy"],
+  blocked: ["Blocked", "error", "bad"],
+  unreachable: ["Unreachable", "unknown", "bad"],
+  dead: ["Declared dead", "error", "bad"],
+};
+const TASK_STATUSES = {
+  waiting: ["Waiting", "clock", "quiet"],
+  running: ["Running", "busy", "busy"],
+  done: ["Done", "done", "good"],
+  failed: ["Failed", "error", "bad"],
+  cancelled: ["Cancelled", "off", "quiet"],
+};
+const STORAGE_STATUSES = {
+  ready: ["Ready", "done", "good"],
+  making: ["In progress", "busy", "busy"],
+  resizing: ["Growing", "busy", "busy"],
+  deleting: ["Being deleted", "busy", "busy"],
+  failed: ["Failed", "error", "bad"],
+};
+/** Lists ask for the status of 10,000 machines at once, so each status is one object. */
+const look = (statuses) => {
+  const known = new Map(Object.entries(statuses).map(([status, [word, symbol, tone]]) => [status, { word, symbol, tone }]));
+  return (status) => known.get(status) ?? { word: status ?? "–", symbol: "unknown", tone: "quiet" };
+};
+export const serverStatus = look(SERVER_STATUSES);
+export const taskStatus = look(TASK_STATUSES);
+export const storageStatus = look(STORAGE_STATUSES);
+const plainMachineStatus = look(MACHINE_STATUSES);
+const SHOULD_RUN = { word: "Off, waiting to start", symbol: "clock", tone: "warn" };
+
+export const machineStatus = (machine) =>
+  machine.status === "PoweredOff" && machine.blockedReason ? SHOULD_RUN : plainMachineStatus(machine.status);
+export const statusWord = (status) => plainMachineStatus(status).word;
+
+/** Whether somebody should look at a machine. */
+export const needsAttention = (machine) =>
+  machine.status === "Error" || machine.status === "Unknown" || Boolean(machine.blockedReason) || Boolean(machine.unmanagedDomains?.length);
+
+const TASKS = {
+  start: "Start",
+  stop: "Stop",
+  reboot: "Reboot",
+  pause: "Pause",
+  unpause: "Unpause",
+  suspend: "Suspend",
+  resume: "Resume",
+  resize: "Change size",
+  migrate: "Migrate",
+  "change-device": "Change device",
+};
+export const taskWord = (kind) => TASKS[kind] ?? kind.replaceAll("-", " ").replace(/^./, (letter) => letter.toUpperCase());
+
+export const sentence = (text) => (text ? text.replace(/^./, (letter) => letter.toUpperCase()) : "");

@@ -1,0 +1,160 @@
+// What surrounds every screen: navigation, the state of the connection, search and account.
+import { html } from "../base/preact.js";
+import { usePool } from "../base/pool.js";
+import { go, readRoute } from "../base/route.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, duration } from "../base/words.js";
+import { Icon, LOGO } from "./icon.js";
+import { Menu } from "./dialog.js";
+import { TimeBar } from "./time-bar.js";
+
+export const SCREENS = [
+  ["", "Pool", "pool"],
+  ["vms", "Machines", "machines"],
+  ["servers", "Servers", "servers"],
+  ["storage", "Storage", "storage"],
+  ["tasks", "Tasks", "tasks"],
+  ["history", "History", "history"],
+  ["people", "People", "people"],
+  ["settings", "Settings", "settings"],
+];
+export const screensFor = (session) => SCREENS.filter(([path]) => path !== "storage" || session.features.includes("storage"));
+
+function Connection({ view }) {
+  if (view.isPast)
+    return html`
+      <span class="connection past">
+        <${Icon} name="history" size=${16} />
+        Earlier moment
+      </span>
+    `;
+  if (view.connection === "lost")
+    return html`
+      <span class="connection lost" role="status">
+        <${Icon} name="unknown" size=${16} />
+        Connection lost. Retrying …
+      </span>
+    `;
+  if (view.connection !== "connected")
+    return html`
+      <span class="connection" role="status">
+        <${Icon} name="busy" size=${16} />
+        Connecting …
+      </span>
+    `;
+  if (!view.master)
+    return html`
+      <span class="connection lost" role="status">
+        <${Icon} name="error" size=${16} />
+        No master
+      </span>
+    `;
+  return html`
+    <span class="connection live" title=${`Server ${view.master} is the Server Pool Master`}>
+      <i></i>
+      <span>Live · master ${view.master}</span>
+    </span>
+  `;
+}
+
+/** The moments in which the pages show an old state. Nothing disappears, and actions are off. */
+function Difficulty({ view }) {
+  if (view.isPast || view.connection === "loading") return null;
+  if (view.connection === "lost") {
+    const others = view
+      .list("servers")
+      .filter((server) => !server.apiAddress.endsWith(location.host) && server.status === "active");
+    return html`
+      <div class="difficulty" role="alert">
+        <${Icon} name="unknown" />
+        <p>
+          <strong>This server does not answer.</strong> ${view.isComplete && "You see the last known state. "}This page cannot
+          tell whether virtual machines still run.${" "}
+          ${others.length > 0 && html`
+            Other servers:${" "}
+            ${others.slice(0, 4).map((server, index) => html`
+              ${index > 0 && ", "}
+              <a
+                key=${server.id}
+                target="_blank"
+                rel="noreferrer"
+                href=${`https://${server.apiAddress}${location.pathname}`}>
+                ${server.name}
+              </a>
+            `)}
+          `}
+        </p>
+      </div>
+    `;
+  }
+  if (view.connection === "connected" && !view.master) {
+    return html`
+      <div class="difficulty" role="alert">
+        <${Icon} name="error" />
+        <p>
+          <strong>The pool has no master.</strong> Nothing can be changed. The status of virtual machines may have changed.
+          ${view.age !== null && view.age !== undefined ? ` This state is ${duration(view.age)} old.` : ""} A majority of the
+          voting servers must be on.
+        </p>
+      </div>
+    `;
+  }
+  return null;
+}
+
+export function Layout({ children, openPalette, onLogOut }) {
+  const view = usePool();
+  const session = useSession();
+  const [chosen = ""] = readRoute().path;
+  const running = [...view.tasks.values()].filter((task) => task.status === "running" || task.status === "waiting").length;
+  const trouble = view.census.count((machine) => machine.status === "Error" || machine.status === "Unknown");
+  return html`
+    <a class="skip" href="#content">
+      Skip to the content
+    </a>
+    <header class="top">
+      <a class="brand" href="/ui/">
+        <img src=${LOGO} alt="" width="26" height="26" />
+        <span>${view.pool?.name ?? "ovm"}</span>
+      </a>
+      <${Connection} view=${view} />
+      <button type="button" class="search" onClick=${() => openPalette("")} aria-label="Search, or run a command">
+        <${Icon} name="search" size=${16} />
+        <span>Search or run a command</span>
+        <kbd>Ctrl K</kbd>
+      </button>
+      <a class=${`running ${running ? "some" : ""}`} href="/ui/tasks" aria-label=${view.lacks("tasks") ? "Running tasks" : count(running, "running task")}>
+        <${Icon} name=${running ? "busy" : "tasks"} />
+        <span>${running || ""}</span>
+      </a>
+      <${Menu}
+        label=${`Account ${session.account.name}`}
+        icon="account"
+        items=${[
+          [`${session.account.name} (${session.account.role})`, "account", () => go("/ui/people")],
+          ["Log out", "close", onLogOut],
+        ]}
+      />
+    </header>
+    <nav class="side" aria-label="Screens">
+      <ul>
+        ${screensFor(session)
+          .filter(([path]) => path !== "people" || mayAct(session, "viewer"))
+          .map(([path, word, icon]) => html`
+            <li key=${path}>
+              <a href=${`/ui/${path}`} aria-current=${path === chosen ? "page" : undefined}>
+                <${Icon} name=${icon} />
+                <span>${word}</span>
+                ${path === "vms" && trouble > 0 && html`<i class="dot" title="Some machines need attention"></i>`}
+              </a>
+            </li>
+          `)}
+      </ul>
+    </nav>
+    <main id="content" tabindex="-1" class=${view.connection === "lost" ? "stale" : ""}>
+      <${TimeBar} />
+      <${Difficulty} view=${view} />
+      ${children}
+    </main>
+  `;
+}

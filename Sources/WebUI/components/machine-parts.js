@@ -1,0 +1,98 @@
+// What the list and the page of a machine share.
+import { html } from "../base/preact.js";
+import { act, dismiss, mainAction, requestOf } from "../base/actions.js";
+import { get, part } from "../base/api.js";
+import { ACTIONS } from "../base/dangers.js";
+import { machineStatus } from "../base/words.js";
+import { Button, ProblemBox, useReading } from "./basics.js";
+import { attempt } from "./confirmation.js";
+import { Dialog } from "./dialog.js";
+import { Icon, Status } from "./icon.js";
+import { PlacementPicture } from "./picture.js";
+
+/** Runs an action on one machine, after a question if the action needs one. A problem is shown beside the machine. */
+export const attemptOn = (machine, action, options) => attempt(action, [machine.name], (body) => void act(machine, action, body), options);
+
+/** A request without an answer may have been carried out. */
+const failureWord = ({ problem }) => (problem.type === "outcome-unknown" ? "not confirmed" : "failed");
+
+/** The status as the pool reports it, and what was requested meanwhile. */
+export function MachineStatus({ machine }) {
+  const asked = requestOf(machine);
+  if (asked?.isWaiting) return html`<${Status} status=${{ word: `${asked.word} requested`, symbol: "busy", tone: "busy" }} />`;
+  return html`
+    <${Status} status=${machineStatus(machine)} />
+    ${machine.locked && html`
+      <span class="locked" title="Locked">
+        <${Icon} name="lock" size=${14} />
+        <span class="hidden">Locked</span>
+      </span>
+    `}
+    ${asked?.problem && html`<small class="failed-request">${asked.word} ${failureWord(asked)}</small>`}
+  `;
+}
+
+/** The most likely action. */
+export function QuickAction({ machine, blockedReason, tabindex }) {
+  const action = mainAction(machine);
+  if (!action) return null;
+  const { word, icon } = ACTIONS[action];
+  return html`
+    <button
+      type="button"
+      class="button small ghost"
+      tabindex=${tabindex}
+      disabled=${Boolean(blockedReason) || requestOf(machine)?.isWaiting}
+      title=${blockedReason ?? undefined}
+      aria-label=${`${word} ${machine.name}`}
+      onClick=${() => attemptOn(machine, action)}>
+      <${Icon} name=${icon} size=${14} />
+      ${word}
+    </button>
+  `;
+}
+
+export const RequestProblem = ({ machine }) => {
+  const asked = requestOf(machine);
+  return asked?.problem ? html`
+    <${ProblemBox}
+      title=${`${asked.word} ${machine.name} ${failureWord(asked)}`}
+      problem=${asked.problem}
+      onDismiss=${() => dismiss(machine)}
+    />
+  ` : null;
+};
+
+/** Shows where a machine can go, before it goes. */
+export function MigrateDialog({ machine, onClose }) {
+  const { value, problem } = useReading(
+    (signal) => get(`/vms/${part(machine.name)}/migration`, undefined, signal),
+    machine.server,
+  );
+  const go = (server) => {
+    act(machine, "migrate", { server });
+    onClose();
+  };
+  return html`
+    <${Dialog} title=${`Migrate ${machine.name}`} onClose=${onClose}>
+      <div class="fields">
+        <${ProblemBox} problem=${problem} />
+        ${value && html`
+          <p class="note">
+            ${value.blockedReason ??
+              (value.isLive ? "It keeps running while it moves." : "The guest is suspended while it moves.")}
+          </p>
+          <${PlacementPicture} explanation=${value} onChoose=${value.blockedReason ? undefined : go} chooseWord="Migrate here" />
+        `}
+      </div>
+      <footer>
+        <${Button} onClick=${onClose}>Cancel<//>
+        ${value?.chosen && !value.blockedReason && html`
+          <${Button} kind="primary" onClick=${() => go(value.chosen)}>
+            Migrate to ${value.chosen}
+          <//>
+        `}
+      </footer>
+    <//>
+  `;
+}

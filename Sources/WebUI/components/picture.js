@@ -1,0 +1,129 @@
+// Pictures of memory: one bar for each server, one block for each machine.
+import { Component, html } from "../base/preact.js";
+import { part } from "../base/api.js";
+import { count, machineStatus, size } from "../base/words.js";
+import { Icon } from "./icon.js";
+
+/** Below this share of a bar, a machine has no block of its own. */
+const SMALLEST = 0.018;
+const memory = (machine) => machine.requirements.memoryMiB;
+const ORDER = ["bad", "warn", "busy", "held", "good", "quiet"];
+
+/** Large machines have their own blocks. Small ones of the same tone share one, so that a bar with hundreds stays readable. */
+function blocksOf(machines, total) {
+  const blocks = [];
+  const groups = new Map();
+  for (const machine of machines) {
+    const status = machineStatus(machine);
+    if (memory(machine) / total >= SMALLEST || machines.length <= 12)
+      blocks.push({ machine, status, memory: memory(machine), count: 1 });
+    else {
+      const group = groups.get(status.tone) ?? { status, memory: 0, count: 0 };
+      group.memory += memory(machine);
+      group.count += 1;
+      groups.set(status.tone, group);
+    }
+  }
+  const all = [...blocks.sort((a, b) => b.memory - a.memory), ...groups.values()];
+  return all.sort((a, b) => ORDER.indexOf(a.status.tone) - ORDER.indexOf(b.status.tone));
+}
+
+function Block({ block, server }) {
+  const style = { flexGrow: block.memory };
+  const { machine, status } = block;
+  if (!machine) {
+    const title = `${count(block.count, "smaller machine")}, ${size(block.memory)}`;
+    return html`
+      <a
+        class=${`block many ${status.tone}`}
+        style=${style}
+        href=${`/ui/vms?server=${part(server)}`}
+        title=${title}
+        aria-label=${title}>
+        <span>${block.count}</span>
+      </a>
+    `;
+  }
+  const title = `${machine.name}: ${status.word}, ${size(block.memory)}`;
+  return html`
+    <a class=${`block ${status.tone}`} style=${style} href=${`/ui/vms/${part(machine.name)}`} title=${title} aria-label=${title}>
+      ${status.tone !== "good" && html`<${Icon} name=${status.symbol} size=${14} />`}
+      <span>${machine.name}</span>
+    </a>
+  `;
+}
+
+/** The memory of a server. `widest`: the memory of the largest server, which fills the whole width. */
+export class MemoryBar extends Component {
+  /** Most changes of a large pool concern other servers. */
+  shouldComponentUpdate({ server, machines, widest }) {
+    const isSame = (machine, index) => machine === this.props.machines[index];
+    const { server: old, machines: before, widest: was } = this.props;
+    return server !== old || widest !== was || machines.length !== before.length || !machines.every(isSame);
+  }
+
+  render({ server, machines, widest }) {
+    const total = server.capacity.memoryMiB || server.facts?.totalMemoryMiB || 1;
+    const free = server.free.memoryMiB;
+    const used = machines.reduce((sum, machine) => sum + memory(machine), 0);
+    const other = Math.max(0, total - free - used);
+    return html`
+      <div class="bar" style=${{ width: `${(100 * total) / widest}%` }}>
+        ${blocksOf(machines, total).map((block) => html`
+          <${Block} key=${block.machine?.id ?? block.status.tone} block=${block} server=${server.name} />
+        `)}
+        ${other > 0 && html`<div class="block other" style=${{ flexGrow: other }} title=${`${size(other)} reserved`}></div>`}
+        ${free > 0 && html`
+          <div class="free" style=${{ flexGrow: free }}>
+            <span>${size(free)} free</span>
+          </div>
+        `}
+      </div>
+    `;
+  }
+}
+
+/**
+ * Where a machine could run, and why. Each server has a bar with the share that would stay free of its scarcest resource, or the reason
+ * against it. `explanation`: an answer of /explain or /migration.
+ */
+export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord = "best" }) {
+  return html`
+    ${explanation.remedy && html`<p class="note">No server is suitable. ${explanation.remedy}</p>`}
+    <ol class="placement">
+      ${explanation.servers.map((entry) => {
+        const isChosen = entry.server === explanation.chosen;
+        const scarcest = entry.shares && Object.entries(entry.shares).sort((a, b) => a[1] - b[1])[0];
+        const words = { memory: "memory", virtualCPUs: "virtual CPUs", network: "network", disk: "disk space" };
+        return html`
+          <li key=${entry.server} class=${isChosen ? "chosen" : entry.refusal ? "refused" : ""}>
+            <div class="who">
+              <${Icon} name=${isChosen ? "done" : entry.refusal ? "close" : "servers"} />
+              <a href=${`/ui/servers/${part(entry.server)}`}>${entry.server}</a>
+              ${isChosen && html`<span class="badge">${bestWord}</span>`}
+            </div>
+            ${entry.refusal ? html`
+              <p>${entry.refusal.message}</p>
+            ` : html`
+              <div class="share">
+                <div style=${{ width: `${100 - entry.score / 10000}%` }}></div>
+              </div>
+              <p>
+                ${Math.floor(entry.score / 10000)} % of its ${words[scarcest?.[0]] ?? "resources"} stays free
+                ${entry.brokenRules?.map((rule) => html`
+                  <br />
+                  ${rule.message}
+                `)}
+              </p>
+            `}
+            ${onChoose && !entry.refusal && html`
+              <button type="button" class="button small" onClick=${() => onChoose(entry.server)}>
+                ${chooseWord}
+              </button>
+            `}
+          </li>
+        `;
+      })}
+    </ol>
+  `;
+}

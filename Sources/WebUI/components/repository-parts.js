@@ -1,0 +1,116 @@
+// The actions on one repository: its bin, its overcommit limit, and the adoption of its content.
+import { html, useEffect, useState } from "../base/preact.js";
+import { Problem, get, part, request } from "../base/api.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, moment, size } from "../base/words.js";
+import { Button, ProblemBox } from "./basics.js";
+import { attempt } from "./confirmation.js";
+import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
+
+/** Loads a document when a dialog opens. Returns it, the problem, and functions that set them. */
+function useLoaded(repository, load) {
+  const [found, set] = useState(null);
+  const [problem, fail] = useState(null);
+  // A browser cannot follow the answer that names another server.
+  const remedy = `Open this page on a server that sees the repository: ${repository.servers.join(", ")}.`;
+  useEffect(() => void load().then(set, (error) => fail(error.status ? error : new Problem({ title: error.title, detail: remedy }))), []);
+  return { found, problem, set, fail };
+}
+
+function BinDialog({ repository, path, onClose }) {
+  const { found, problem, fail } = useLoaded(repository, () => get(`${path}/bin`));
+  const restore = ({ entry, name, kind }) => {
+    const body = { name, kind: kind === "template-disk" ? "disk" : kind, repository: repository.name, restoreFrom: entry };
+    request("POST", "/volumes", { body }).then(onClose, fail);
+  };
+  const empty = () => {
+    onClose();
+    attempt("empty-bin", [repository.name], () => request("DELETE", `${path}/bin`));
+  };
+  return html`
+    <${Dialog} title=${`Bin of ${repository.name}`} onClose=${onClose}>
+      <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
+      ${found && html`
+        <p>${count(found.volumes.length, "deleted file")}. Each stays for a day, or until the repository is 95 % full.</p>
+        <ul class="devices">
+          ${found.volumes.map((volume) => html`
+            <li key=${volume.entry}>
+              <div>
+                <b>${volume.name}</b>
+                <span>${size(Math.ceil(volume.bytes / 1048576))}, deleted ${moment(volume.deletedAt)}</span>
+              </div>
+              <${Button} kind="small" onClick=${() => restore(volume)}>Restore<//>
+            </li>
+          `)}
+        </ul>
+        ${found.volumes.length > 0 && html`<${Button} onClick=${empty}>Empty the bin<//>`}
+      `}
+    <//>
+  `;
+}
+
+function AdoptionDialog({ repository, path, onClose }) {
+  const ask = (body) => request("POST", `${path}/adopt`, { body });
+  const { found, problem, set } = useLoaded(repository, () => ask({ dryRun: true }));
+  const shown = found?.objects.filter((object) => object.status !== "present") ?? [];
+  const adopt = async () => {
+    // One request adopts only some objects.
+    let [before, answer] = [Infinity, await ask({})];
+    while (answer.remaining > 0 && answer.remaining < before) [before, answer] = [answer.remaining, await ask({})];
+    const refused = answer.objects.find((object) => object.status === "left-out" && object.kind !== "file");
+    set(answer);
+    if (refused) throw new Problem({ title: `${refused.name} was left out`, detail: refused.notes.join(" ") });
+  };
+  return html`
+    <${FormDialog} title=${`Adopt from ${repository.name}`} action="Adopt" isDisabled=${!found?.remaining} onClose=${onClose} onSubmit=${adopt}>
+      <${ProblemBox} problem=${problem} />
+      ${found && html`<p>The repository has ${count(found.remaining, "object")} that the pool lacks. Adopted machines stay off.</p>`}
+      <ul class="devices">
+        ${shown.slice(0, 100).map((object) => html`
+          <li key=${object.source}>
+            <div>
+              <b>${object.name ?? object.source}</b>
+              <span>${[object.kind, ...object.notes].join(". ")}</span>
+            </div>
+          </li>
+        `)}
+      </ul>
+    <//>
+  `;
+}
+
+const OvercommitDialog = ({ repository, path, onClose }) => html`
+  <${FormDialog}
+    title=${`Overcommit limit of ${repository.name}`}
+    action="Save"
+    onClose=${onClose}
+    onSubmit=${(form) => request("PATCH", path, { body: { overcommitPercent: Number(form.get("percent")) } })}>
+    <${Field}
+      label="Sizes of all disks, in percent of the capacity"
+      name="percent"
+      type="number"
+      min="100"
+      max="10000"
+      value=${repository.overcommitPercent}
+      help="With 100, the disks fit even if the guests fill them."
+      required
+      data-focus
+    />
+  <//>
+`;
+
+export function RepositoryMenu({ repository }) {
+  const [shown, open] = useState(null);
+  const session = useSession();
+  const items = [
+    ["Deleted disks", "trash", () => open([BinDialog])],
+    ["Overcommit limit", "edit", () => open([OvercommitDialog])],
+    mayAct(session, "administrator") && ["Adopt its content", "plus", () => open([AdoptionDialog])],
+  ];
+  return html`
+    <${Menu} label=${`Actions for ${repository.name}`} items=${items} />
+    ${shown && html`
+      <${shown[0]} repository=${repository} path=${`/repositories/${part(repository.name)}`} onClose=${() => open(null)} />
+    `}
+  `;
+}

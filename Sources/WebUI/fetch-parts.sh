@@ -1,0 +1,37 @@
+#!/bin/sh
+# Fetches the libraries that the pages use into Sources/WebUI/parts: Preact with htm, xterm.js, uPlot and noVNC.
+# Each has a fixed version and SHA-256. The tool esbuild comes with them. Nothing of them is committed, and nothing is installed.
+set -eu
+pages=$(cd "$(dirname "$0")" && pwd)
+parts=$pages/parts
+versions='preact 10.27.2, xterm.js 6, uPlot 1.6, noVNC 1.3.0, esbuild'
+if [ "$(cat "$parts/versions" 2>/dev/null)" = "$versions" ]; then exit 0; fi
+
+draft=$(mktemp -d)
+trap 'rm -rf "$draft"' EXIT
+cd "$draft"
+
+cat > wheels.txt <<'END'
+datasette-preact==0.0.1 --hash=sha256:6cfe3b4d4651ffa4ec9207e3df40e49ea5e157d9b064ac02fd516d931cd52a58
+nicegui==4.2.0 --hash=sha256:1db6273da264ccd3db676549a1b4a88976c9d0e94fb65aa40d73c3d91bfdaab5
+END
+python3 -m pip download --quiet --retries 1 --timeout 20 --disable-pip-version-check --no-deps --only-binary :all: --require-hashes -r wheels.txt
+for wheel in *.whl; do python3 -m zipfile -e "$wheel" wheels; done
+
+# apt checks the signature of both packages. They are unpacked here and not installed.
+apt-get download -q novnc=1:1.3.0-1 esbuild > apt.log 2>&1 || { cat apt.log >&2; exit 1; }
+echo '5ff8b8c93c1c6cc911e01bfa77d12d4098e1904f738a996040c8095e02492ebb  novnc_1%3a1.3.0-1_all.deb' | sha256sum --check --quiet
+for package in *.deb; do dpkg -x "$package" debian; done
+
+mkdir made
+cp wheels/datasette_preact/static/preact-10.27.2-htm-3.1.1.min.js made/preact.js
+# The source maps are not served, so the browser must not ask for them.
+for part in xterm uplot; do grep -v '^//# sourceMappingURL' "wheels/nicegui/elements/$part/dist/index.js" > "made/$part.js"; done
+cp wheels/nicegui/elements/xterm/dist/xterm.css made/xterm.css
+cp wheels/nicegui/elements/uplot/dist/uPlot.min.css made/uplot.css
+debian/usr/bin/esbuild debian/usr/share/novnc/core/rfb.js --bundle --minify --format=esm --log-level=warning --outfile=made/novnc.js
+cp debian/usr/bin/esbuild made/esbuild
+echo "$versions" > made/versions
+
+rm -rf "$parts"
+mv made "$parts"

@@ -1,0 +1,256 @@
+// One machine: its status with the cause, what can be done now, and everything about it in tabs.
+import { html, useState } from "../base/preact.js";
+import { allows, ask, mainAction, requestOf, useRequests } from "../base/actions.js";
+import { get, part, request } from "../base/api.js";
+import { ACTIONS, menuItem } from "../base/dangers.js";
+import { arrival, usePool } from "../base/pool.js";
+import { go, readRoute } from "../base/route.js";
+import { mayAct, useSession } from "../base/session.js";
+import { size, taskWord } from "../base/words.js";
+import { Button, Card, Empty, Facts, Heading, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
+import { Confirmation, attempt } from "../components/confirmation.js";
+import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
+import { EventList } from "../components/events.js";
+import { Icon } from "../components/icon.js";
+import { LoadCard } from "../components/load.js";
+import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
+import { TemplateDialog } from "../components/volume-parts.js";
+import { Configuration } from "./machine-configuration.js";
+import { Devices } from "./machine-devices.js";
+import { Placement } from "./machine-placement.js";
+
+/** What to check if nobody knows whether a machine runs. */
+function Unknown({ machine, view }) {
+  const server = view.named("servers", machine.server);
+  return html`
+    <div class="advice">
+      <${Icon} name="unknown" />
+      <div>
+        <strong>Nobody knows whether ${machine.name} runs.</strong>
+        <p>
+          It was last on server <a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>
+          ${server && `, which is ${server.status}`}. It starts nowhere else, so that it never runs twice.
+        </p>
+        <ol>
+          <li>Check whether the server is on.</li>
+          <li>Repair it, or start its agent. The machine then continues.</li>
+          <li>
+            If the server is off for good, <a href=${`/ui/servers/${part(machine.server)}`}>declare it dead</a>.
+          </li>
+        </ol>
+      </div>
+    </div>
+  `;
+}
+
+/** The pool knows neither the accounts of a guest nor its address, so the page can only say where to find them. */
+const LoginHelp = ({ machine }) => html`
+  <details class="login-help">
+    <summary>How to log in to ${machine.name}</summary>
+    <ul>
+      <li>In the browser: choose <b>Display</b> for the screen of the machine, or <b>Console</b> for its text terminal.</li>
+      <li>
+        Use a name and a password of the system inside the machine. Your password for this page does not work there. A machine from a
+        template has the accounts of that template.
+      </li>
+      <li>
+        If you entered an SSH key for the first start, run <code>ssh USER@ADDRESS</code>. USER is the default user of the template, such as
+        debian. Most systems print their address on the console when they start.
+      </li>
+    </ul>
+  </details>
+`;
+
+function StatusCard({ machine, detail, view, canAct }) {
+  const asked = requestOf(machine);
+  const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
+  const isWorking = task && (task.status === "running" || task.status === "waiting");
+  const send = () => void ask(machine, "Cancel", () => request("DELETE", `/tasks/${task.id}`));
+  const cancel = () => attempt("cancel-task", [task.id], send, { isOwnPage: true });
+  return html`
+    <section class="card state">
+      <div class="now">
+        <${MachineStatus} machine=${machine} />
+        <p>${asked?.isWaiting ? "The pool has not answered yet." : (machine.blockedReason ?? machine.cause ?? "")}</p>
+      </div>
+      ${isWorking && html`
+        <div class="task">
+          <span>
+            ${taskWord(task.kind)}: ${task.progress?.phase ?? task.cause ?? task.status}
+          </span>
+          <${Progress} permille=${task.progress?.permille} label=${taskWord(task.kind)} />
+          ${(task.status === "waiting" || ["start", "migrate"].includes(task.kind)) && html`
+            <${Button} kind="small" disabled=${Boolean(view.blockedReason)} onClick=${cancel}>
+              Cancel
+            <//>
+          `}
+        </div>
+      `}
+      <${RequestProblem} machine=${machine} />
+      ${machine.status === "Unknown" && html`<${Unknown} machine=${machine} view=${view} />`}
+      <${Facts}
+        facts=${[
+          ["Server", machine.server && html`<a href=${`/ui/servers/${part(machine.server)}`}>${machine.server}</a>`],
+          ["Memory", size(machine.requirements.memoryMiB)],
+          ["Virtual CPUs", machine.requirements.virtualCPUs],
+          ["Type", machine.requirements.domainType.toUpperCase()],
+          ["Owner", machine.owner],
+          ["Group", machine.group],
+          [
+            "Seen outside the pool",
+            machine.unmanagedDomains?.map((sighting) => `domain ${sighting.domain} on ${sighting.server}`).join(", "),
+          ],
+          ["Memory image", detail?.image && (detail.image.sharedRoot ?? `on ${detail.image.server}`)],
+        ]}
+      />
+      ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
+    </section>
+  `;
+}
+
+const Events = ({ machine, view }) => html`
+  <${Card}>
+    <${EventList} query=${{ object: `vm/${machine.name}` }} version=${view.index} />
+  <//>
+`;
+const Load = ({ machine }) => html`<${LoadCard} title="Load of the last day" query=${{ vm: machine.name }} />`;
+
+function Dialogs({ shown, machine, view, onClose }) {
+  const path = `/vms/${part(machine.name)}`;
+  const disks = machine.requirements.diskPaths
+    .map((disk) => view.volumeAt(disk))
+    .filter((volume) => volume?.madeWith === machine.name && volume.machines.length === 1)
+    .map((volume) => `${volume.name} (${size(volume.sizeMiB)})`);
+  if (shown === "migrate") return html`<${MigrateDialog} machine=${machine} onClose=${onClose} />`;
+  if (shown === "rename") {
+    return html`
+      <${FormDialog}
+        title=${`Rename ${machine.name}`}
+        action="Rename"
+        onClose=${onClose}
+        onSubmit=${(form) =>
+          leaveAfter(async () => {
+            await request("PATCH", path, { body: { name: form.get("name") } }).then(arrival);
+            go(`/ui/vms/${part(form.get("name"))}`, { isReplacing: true });
+          })}>
+        <${Field} label="New name" name="name" value=${machine.name} required data-focus help="Rules follow it." />
+      <//>
+    `;
+  }
+  if (shown === "delete") {
+    return html`
+      <${Confirmation}
+        action="delete-machine"
+        names=${[machine.name]}
+        onClose=${onClose}
+        onSubmit=${(form) =>
+          leaveAfter(async () => {
+            await request("DELETE", path, { query: form.has("disks") ? { disks: "true" } : undefined }).then(arrival);
+            go("/ui/vms", { isReplacing: true });
+          })}>
+        ${disks.length > 0 && html`
+          <${Check}
+            name="disks"
+            label=${`Also delete its disks: ${disks.join(", ")}`}
+            help="Otherwise they stay in the storage. Disks that were only attached always stay."
+          />
+        `}
+      <//>
+    `;
+  }
+  if (shown === "template")
+    return html`<${TemplateDialog} machines=${[machine]} onCreated=${() => go("/ui/storage")} onClose=${onClose} />`;
+  return null;
+}
+
+export function MachineScreen({ name }) {
+  const view = usePool();
+  const session = useSession();
+  useRequests();
+  const [dialog, open] = useState(null);
+  const machine = view.named("machines", name);
+  // The stream has no configurations, so the page reads the whole document again when the machine changes. A change of the vm.cfg alone
+  // is not in the stream at all.
+  const isReadingText = readRoute().query.get("tab") === "configuration";
+  const { value: read } = useReading(
+    async (signal) => (machine && !view.isPast ? get(`/vms/${part(name)}`, { consistency: "stale" }, signal) : machine),
+    `${name} ${view.isPast} ${Boolean(machine)}`,
+    isReadingText ? view.index : machine,
+  );
+  if (!machine) {
+    return html`
+      <${Heading} title=${name} />
+      ${view.isComplete ? html`
+        <${Empty} icon="machines" title=${`There is no machine ${name}`}>
+          ${view.isPast ? "It did not exist at this moment." : "It was renamed or deleted, or you may not see it."}
+          <br />
+          <a href="/ui/vms">Show all machines</a>
+        <//>
+      ` : html`
+        <div class="skeleton"></div>
+      `}
+    `;
+  }
+  const detail = read?.id === machine.id ? read : undefined;
+  const canAct = mayAct(session, "user") && !view.isPast;
+  const isOff = Boolean(view.blockedReason) || Boolean(requestOf(machine)?.isWaiting);
+  const main = mainAction(machine);
+  const run = (action) => (action === "migrate" ? open(action) : attemptOn(machine, action, { isOwnPage: true }));
+  const menu = ["start", "stop", "reboot", "pause", "suspend", "migrate", "reset-status"]
+    .filter((action) => action !== main && allows(machine, action) && !isOff)
+    .map((action) => menuItem(action, () => run(action)));
+  const locking = machine.locked ? "unlock" : "lock";
+  const lock = () => ask(machine, ACTIONS[locking].word, () => request(machine.locked ? "DELETE" : "PUT", `/vms/${part(name)}/lock`));
+  if (!isOff) menu.push(menuItem(locking, () => attempt(locking, [name], lock, { isOwnPage: true })));
+  if (machine.operations.includes("rename") && !isOff) menu.push(["Rename", "edit", () => open("rename")]);
+  if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)
+    menu.push(["Make a template", "storage", () => open("template")]);
+  if (machine.operations.includes("delete") && !machine.locked && !isOff)
+    menu.push(menuItem("delete-machine", () => open("delete")));
+  const runs =
+    machine.server &&
+    ["Running", "Paused", "ShuttingDown", "Rebooting", "Migrating", "Initializing"].includes(machine.status);
+  const hasDisplay = machine.requirements.domainType === "hvm" || /^\s*(vfb|vnc)\s*=/m.test(detail?.configuration ?? "");
+  const screens = [
+    ["console", "Console"],
+    ["display", "Display"],
+  ];
+  if (hasDisplay) screens.reverse();
+  const tabs = {
+    devices: ["Devices", Devices],
+    placement: ["Placement", Placement],
+    history: ["History", Events],
+    configuration: ["Configuration", Configuration],
+  };
+  if (session.features.includes("usage")) tabs.load = ["Load", Load];
+  return html`
+    <p class="crumbs">
+      <a href="/ui/vms">Machines</a>
+    </p>
+    <${Heading} title=${machine.name}>
+      ${canAct && html`
+        ${runs &&
+          screens.map(([id, word]) => html`
+            <a key=${id} class="button" href=${`/ui/vms/${part(name)}/${id}`}>
+              <${Icon} name=${id} size=${16} />
+              ${word}
+            </a>
+          `)}
+        ${main && html`
+          <${Button}
+            kind=${main === "stop" ? "" : "primary"}
+            icon=${ACTIONS[main].icon}
+            disabled=${isOff}
+            title=${view.blockedReason ?? undefined}
+            onClick=${() => run(main)}>
+            ${ACTIONS[main].word}
+          <//>
+        `}
+        <${Menu} label="More actions" items=${menu} />
+      `}
+    <//>
+    <${StatusCard} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
+    <${Tabs} label=${`About ${name}`} tabs=${tabs} machine=${machine} detail=${detail} view=${view} canAct=${canAct && !isOff} />
+    <${Dialogs} shown=${dialog} machine=${machine} view=${view} onClose=${() => open(null)} />
+  `;
+}

@@ -1,0 +1,273 @@
+// The live list of machines: filter, select many, then act.
+import { html, useMemo, useRef, useState } from "../base/preact.js";
+import { act, allows, countAllowed, useRequests } from "../base/actions.js";
+import { getAll, part } from "../base/api.js";
+import { ACTIONS } from "../base/dangers.js";
+import { usePool } from "../base/pool.js";
+import { readRoute, setQuery } from "../base/route.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, digits, machineStatus, needsAttention, size } from "../base/words.js";
+import { Button, Empty, Heading, IconButton, ProblemBox, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Icon } from "../components/icon.js";
+import { MachineStatus, QuickAction } from "../components/machine-parts.js";
+import { Rows } from "../components/rows.js";
+
+const STATUSES = {
+  running: ["Running", (machine) => machine.status === "Running"],
+  off: ["Off", (machine) => machine.status === "PoweredOff"],
+  held: ["Paused, suspended", (machine) => machine.status === "Paused" || machine.status === "Suspended"],
+  busy: ["In progress", (machine) => machineStatus(machine).tone === "busy"],
+  attention: ["Needs attention", needsAttention],
+};
+const ORDERS = {
+  name: undefined,
+  status: (machine) => machineStatus(machine).word,
+  server: (machine) => machine.server ?? "~",
+  memory: (machine) => machine.requirements.memoryMiB,
+  cpus: (machine) => machine.requirements.virtualCPUs,
+  owner: (machine) => machine.group ?? machine.owner ?? "~",
+};
+const BULK = ["start", "stop", "reboot", "pause", "unpause", "suspend", "resume", "migrate", "reset-status"];
+
+/** Orders machines by a value that many of them share. Those with the same value stay ordered by name. */
+function arrange(machines, order) {
+  if (order === "name") return machines;
+  if (order === "-name") return machines.toReversed();
+  const groups = Map.groupBy(machines, ORDERS[order.replace("-", "")]);
+  const values = [...groups.keys()].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+  if (order[0] === "-") values.reverse();
+  return values.flatMap((value) => groups.get(value));
+}
+
+function select(machines, { text, server, status, tagged }) {
+  const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  const test = STATUSES[status]?.[1];
+  if (!words.length && !server && !tagged && !test) return machines;
+  const has = (name, word) => name?.toLowerCase().includes(word);
+  return machines.filter(
+    (machine) =>
+      (!server || machine.server === server) &&
+      (!tagged || tagged.has(machine.id)) &&
+      (!test || test(machine)) &&
+      words.every((word) => has(machine.name, word) || has(machine.group, word) || has(machine.owner, word)),
+  );
+}
+
+const COLUMNS = [
+  {
+    id: "name",
+    title: "Name",
+    sort: true,
+    draw: (machine, tabindex) => html`
+      <a href=${`/ui/vms/${part(machine.name)}`} tabindex=${tabindex}>
+        ${machine.name}
+      </a>
+    `,
+  },
+  { id: "status", title: "Status", sort: true, draw: (machine) => html`<${MachineStatus} machine=${machine} />` },
+  {
+    id: "server",
+    title: "Server",
+    sort: true,
+    draw: (machine) => (machine.server ? html`<span>${machine.server}</span>` : html`<span class="none">–</span>`),
+  },
+  { id: "memory", title: "Memory", sort: true, kind: "number", draw: (machine) => size(machine.requirements.memoryMiB) },
+  { id: "cpus", title: "CPUs", sort: true, kind: "number", draw: (machine) => machine.requirements.virtualCPUs },
+  { id: "owner", title: "Group or owner", sort: true, draw: (machine) => machine.group ?? machine.owner ?? "–" },
+];
+
+/** Runs an action on many machines. Each gets its own result, and eight requests are under way at once. */
+async function actOnAll(machines, action, body) {
+  const waiting = [...machines];
+  const failed = [];
+  await Promise.all(
+    Array.from({ length: 8 }, async () => {
+      for (let machine = waiting.pop(); machine; machine = waiting.pop())
+        if (await act(machine, action, body)) failed.push(machine);
+    }),
+  );
+  return failed;
+}
+
+function BulkBar({ chosen, onEnd }) {
+  const [result, report] = useState(null);
+  const run = async (machines, action, body) => {
+    report(`${ACTIONS[action].word}: requested for ${count(machines.length, "machine")}`);
+    const failed = await actOnAll(machines, action, body);
+    const refused = failed.length ? `, ${digits(failed.length)} refused. These stay selected.` : ".";
+    report(`${ACTIONS[action].word}: ${count(machines.length - failed.length, "machine")} accepted${refused}`);
+    onEnd(failed);
+  };
+  const begin = (action) => {
+    const machines = chosen.filter((machine) => allows(machine, action));
+    attempt(action, machines.map((machine) => machine.name), (body) => void run(machines, action, body));
+  };
+  const possible = countAllowed(chosen, BULK).filter(([, number]) => number);
+  if (!chosen.length && !result) return null;
+  return html`
+    <div class="bulk" role="region" aria-label="Selected machines">
+      <strong role="status">${chosen.length ? `${digits(chosen.length)} selected` : result}</strong>
+      ${chosen.length > 0 && result && html`<span class="note">${result}</span>`}
+      ${possible.map(([action, number]) => html`
+        <${Button}
+          key=${action}
+          kind="small"
+          icon=${ACTIONS[action].icon}
+          onClick=${() => begin(action)}>
+          ${ACTIONS[action].word}
+          ${number < chosen.length && ` ${digits(number)}`}
+        <//>
+      `)}
+      <${IconButton}
+        icon="close"
+        label="Clear the selection"
+        onClick=${() => {
+          report(null);
+          onEnd([]);
+        }}
+      />
+    </div>
+  `;
+}
+
+const NONE = new Set();
+
+export function MachinesScreen() {
+  const view = usePool();
+  const session = useSession();
+  const revision = useRequests();
+  const { query } = readRoute();
+  const filter = {
+    text: query.get("q") ?? "",
+    server: query.get("server") ?? "",
+    status: query.get("status") ?? "",
+    tag: query.get("tag") ?? "",
+  };
+  const order = query.get("sort") ?? "name";
+  const [selection, choose] = useState(() => new Set());
+  const field = useRef();
+  // Lists have no tags, so the pool selects by them.
+  const { value: found, problem } = useReading(async () => {
+    if (!filter.tag) return undefined;
+    const { documents } = await getAll("/vms", "machines", { tag: filter.tag.trim(), consistency: "stale" });
+    return { tag: filter.tag, ids: new Set(documents.map((machine) => machine.id)) };
+  }, filter.tag);
+  // Until the answer is there, no machine matches. Otherwise an action could reach machines without the tag.
+  const tagged = filter.tag ? (found?.tag === filter.tag ? found.ids : NONE) : undefined;
+
+  const all = view.list("machines");
+  const shown = useMemo(() => arrange(select(all, { ...filter, tagged }), order), [all, location.search, tagged]);
+  const counts = Object.fromEntries(Object.entries(STATUSES).map(([id, [, test]]) => [id, view.census.count(test)]));
+  const canAct = mayAct(session, "user") && !view.isPast;
+  const columns = useMemo(
+    () =>
+      canAct
+        ? [
+            ...COLUMNS,
+            {
+              id: "action",
+              title: html`<span class="hidden">Action</span>`,
+              kind: "action",
+              draw: (machine, tabindex) => html`
+                <${QuickAction} machine=${machine} tabindex=${tabindex} blockedReason=${view.blockedReason} />
+              `,
+            },
+          ]
+        : COLUMNS,
+    [canAct, view, view.blockedReason],
+  );
+  // A machine that the filter hides does not count as selected.
+  const chosen = useMemo(() => (selection.size ? shown.filter((machine) => selection.has(machine.id)) : []), [shown, selection]);
+  const isFiltered = filter.text || filter.server || filter.status || filter.tag;
+
+  return html`
+    <${Heading}
+      title="Machines"
+      note=${
+        (view.isComplete || all.length > 0) &&
+        (isFiltered ? `${digits(shown.length)} of ${count(all.length, "machine")}` : count(all.length, "machine"))
+      }>
+      ${canAct && html`
+        <a class="button primary" href="/ui/vms/new">
+          <${Icon} name="plus" size=${16} />
+          New machine
+        </a>
+      `}
+    <//>
+    <div class="filters">
+      <label class="find">
+        <${Icon} name="search" size=${16} />
+        <span class="hidden">Filter by name, group or owner</span>
+        <input
+          type="search"
+          ref=${field}
+          value=${filter.text}
+          placeholder="Name, group or owner"
+          onInput=${(event) => setQuery({ q: event.target.value })}
+        />
+      </label>
+      <div class="chips" role="group" aria-label="Status">
+        <button type="button" aria-pressed=${!filter.status} onClick=${() => setQuery({ status: "" })}>
+          All <b>${digits(all.length)}</b>
+        </button>
+        ${Object.entries(STATUSES)
+          .filter(([id]) => counts[id] || filter.status === id)
+          .map(([id, [word]]) => html`
+            <button
+              key=${id}
+              type="button"
+              class=${id}
+              aria-pressed=${filter.status === id}
+              onClick=${() => setQuery({ status: filter.status === id ? "" : id })}>
+              ${word} <b>${digits(counts[id])}</b>
+            </button>
+          `)}
+      </div>
+      <select aria-label="Server" value=${filter.server} onChange=${(event) => setQuery({ server: event.target.value })}>
+        <option value="" selected=${!filter.server}>
+          All servers
+        </option>
+        ${view.list("servers").map((server) => html`
+          <option key=${server.id} value=${server.name} selected=${server.name === filter.server}>
+            ${server.name}
+          </option>
+        `)}
+      </select>
+      <input
+        class="tag"
+        aria-label="Tag"
+        placeholder="Tag, or tag=value"
+        value=${filter.tag}
+        onInput=${(event) => setQuery({ tag: event.target.value })}
+      />
+    </div>
+    <${ProblemBox} problem=${filter.tag && problem} />
+    ${canAct && html`<${BulkBar} chosen=${chosen} onEnd=${(failed) => choose(new Set(failed.map((machine) => machine.id)))} />`}
+    ${shown.length ? html`
+      <${Rows}
+        label="Machines"
+        layout="machine-rows"
+        items=${shown}
+        columns=${columns}
+        keyOf=${(machine) => machine.id}
+        order=${order}
+        onOrder=${(next) => setQuery({ sort: next === "name" ? "" : next })}
+        revision=${revision}
+        selection=${canAct ? selection : undefined}
+        onSelect=${choose}
+      />
+    ` : (
+      view.isComplete &&
+      (isFiltered ? html`
+        <${Empty} icon="search" title="No machine matches">
+          <${Button} onClick=${() => setQuery({ q: "", server: "", status: "", tag: "" })}>Show all machines<//>
+        <//>
+      ` : html`
+        <${Empty} icon="machines" title="No machines yet">
+          Create the first one. It starts on the server with the most free resources.
+        <//>
+      `)
+    )}
+  `;
+}

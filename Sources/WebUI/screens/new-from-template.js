@@ -1,0 +1,161 @@
+// A machine from a template: the pool copies the disks and sets up the guest.
+import { html, useState } from "../base/preact.js";
+import { part, request } from "../base/api.js";
+import { useDraft } from "../base/draft.js";
+import { arrival } from "../base/pool.js";
+import { go, readRoute, setQuery } from "../base/route.js";
+import { size } from "../base/words.js";
+import { Card, Empty, ProblemBox } from "../components/basics.js";
+import { Check, Field, SizeField } from "../components/dialog.js";
+import { Icon } from "../components/icon.js";
+
+const list = (text) => text.split(/[\s,]+/).filter(Boolean);
+
+/** The request for a machine from a template, or with an empty disk and an ISO file. */
+function describe(form, template) {
+  const keys = form
+    .get("keys")
+    .split("\n")
+    .map((key) => key.trim())
+    .filter(Boolean);
+  const [address, gateway, nameServers] = [form.get("address"), form.get("gateway"), list(form.get("names"))];
+  const firstBoot = {
+    ...(keys.length && { keys }),
+    ...(address && { address }),
+    ...(gateway && { gateway }),
+    ...(nameServers.length && { nameServers }),
+  };
+  const disk = Number(form.get("disk"));
+  return {
+    name: form.get("name"),
+    memoryMiB: Number(form.get("memory")),
+    virtualCPUs: Number(form.get("cpus")),
+    start: form.has("start"),
+    ...(template.isISO ? { cd: template.name } : { template: template.name }),
+    ...(disk && { disks: [{ sizeMiB: disk }] }),
+    ...(Object.keys(firstBoot).length && { firstBoot }),
+  };
+}
+
+/** `keep(fields)` remembers what people type. */
+function Fields({ template, draft, keep }) {
+  const diskSize = template.disks[0]?.sizeMiB ?? 0;
+  return html`
+    <div
+      class="fields"
+      onInput=${({ target }) => target.name && keep({ [target.name]: target.type === "checkbox" ? target.checked : target.value })}>
+      <${Field} label="Name" name="name" value=${draft.name} required data-focus placeholder="web02" />
+      <div class="pair">
+        <${SizeField}
+          label="Memory"
+          name="memory"
+          least=${32}
+          value=${draft.memory ?? template.memoryMiB}
+          onAmount=${(memory) => keep({ memory })}
+          required
+        />
+        <${Field} label="Virtual CPUs" name="cpus" type="number" min="1" value=${draft.cpus ?? template.virtualCPUs} />
+      </div>
+      <${SizeField}
+        label="Disk"
+        help=${template.isISO ? undefined : `The template has ${size(diskSize)}. The disk can be larger.`}
+        name="disk"
+        unit="g"
+        value=${draft.disk ?? (template.isISO ? 20480 : undefined)}
+        onAmount=${(disk) => keep({ disk })}
+        placeholder=${template.isISO ? undefined : size(diskSize)}
+        required=${template.isISO}
+      />
+      <details open=${!template.isISO}>
+        <summary>First start</summary>
+        <div class="fields">
+          <${Field} label="Your SSH keys (optional)" name="keys" value=${draft.keys} rows="2" placeholder="ssh-ed25519 …" help="Without a key, you log in with the password of the template." />
+          <${Field} label="Address" name="address" value=${draft.address} placeholder="10.0.0.7/24" help="Empty: the network gives it one." />
+          <${Field} label="Gateway" name="gateway" value=${draft.gateway} placeholder="10.0.0.1" />
+          <${Field} label="Name servers" name="names" value=${draft.names} placeholder="10.0.0.1" />
+        </div>
+      </details>
+      <${Check} label="Start the new machine as soon as its disks are ready" name="start" checked=${draft.start ?? true} />
+    </div>
+  `;
+}
+
+export function TemplateForm({ view }) {
+  const templates = view.list("templates").filter((template) => template.status === "ready");
+  const isos = view
+    .list("volumes")
+    .filter((volume) => volume.kind === "iso" && volume.status === "ready")
+    .map((volume) => ({ ...volume, isISO: true, memoryMiB: 2048, virtualCPUs: 2, disks: [] }));
+  const [draft, change, forget] = useDraft("machine from a template");
+  const [state, set] = useState({});
+  const all = [...templates, ...isos];
+  // A filled form never passes to another template by itself.
+  const chosen = readRoute().query.get("template") || draft.chosen;
+  const template = chosen ? all.find((candidate) => candidate.name === chosen) : all[0];
+  // Another template has its own sizes.
+  const sizes = { memory: undefined, cpus: undefined, disk: undefined };
+  const other = draft.chosen === template?.name ? {} : sizes;
+  const keep = (fields) => change({ ...other, chosen: template.name, ...fields });
+  const choose = (name) => {
+    if (name === template?.name) return;
+    change({ ...sizes, chosen: name });
+    setQuery({ template: "" });
+  };
+  if (!all.length)
+    return html`
+      <${Card}>
+        <${Empty} icon="storage" title="No templates yet">
+          Upload a template or an ISO file in <a href="/ui/storage">Storage</a>.
+        <//>
+      <//>
+    `;
+  const submit = async (event) => {
+    event.preventDefault();
+    set({ isBusy: true });
+    try {
+      const body = describe(new FormData(event.target), template);
+      await request("POST", "/vms", { body }).then(arrival);
+      forget();
+      go(`/ui/vms/${part(body.name)}`);
+    } catch (problem) {
+      set({ problem });
+    }
+  };
+  return html`
+    <form class="columns" onSubmit=${submit}>
+      <${Card} title="What it is made from">
+        <ul class="templates" role="radiogroup" aria-label="Template">
+          ${all.map((candidate) => html`
+            <li key=${candidate.name} role="none">
+              <button type="button" role="radio" aria-checked=${candidate === template} onClick=${() => choose(candidate.name)}>
+                <${Icon} name=${candidate.isISO ? "storage" : "machines"} />
+                <b>${candidate.name}</b>
+                <span>
+                  ${candidate.isISO
+                    ? "ISO file: install by yourself"
+                    : candidate.description || `${size(candidate.memoryMiB)}, ready to start`}
+                </span>
+              </button>
+            </li>
+          `)}
+        </ul>
+      <//>
+      <${Card} title="The machine">
+        ${template ? html`
+          <${Fields} key=${template.name} template=${template} draft=${{ ...draft, ...other }} keep=${keep} />
+        ` : html`
+          <p class="note">${chosen} is gone. Choose what the machine is made from.</p>
+        `}
+        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => set({})} />
+        <footer>
+          <a class="button" href="/ui/vms" onClick=${forget}>
+            Cancel
+          </a>
+          <button type="submit" class="button primary" disabled=${state.isBusy || Boolean(view.blockedReason) || !template}>
+            ${state.isBusy ? "Requested …" : "Create"}
+          </button>
+        </footer>
+      <//>
+    </form>
+  `;
+}

@@ -1,0 +1,175 @@
+// A new machine. While you type, the picture shows where it would run.
+import { html, useState } from "../base/preact.js";
+import { act } from "../base/actions.js";
+import { part, request } from "../base/api.js";
+import { useDraft } from "../base/draft.js";
+import { arrival, usePool } from "../base/pool.js";
+import { go, readRoute, setQuery } from "../base/route.js";
+import { useSession } from "../base/session.js";
+import { writeConfig } from "../base/vm-config.js";
+import { size } from "../base/words.js";
+import { Card, Heading, ProblemBox, useReading } from "../components/basics.js";
+import { Check, Field, SizeField } from "../components/dialog.js";
+import { PlacementPicture } from "../components/picture.js";
+import { TemplateForm } from "./new-from-template.js";
+
+const EMPTY = { name: "", memory: 1024, cpus: 1, type: "hvm", disk: "", cd: "", bridge: "", isStarting: true };
+const TYPES = [
+  ["hvm", "HVM: any operating system"],
+  ["pvh", "PVH: a modern Linux"],
+  ["pv", "PV: an older Linux"],
+];
+
+/** Asks where a machine with this vm.cfg would start. */
+function usePlacement(configuration, index) {
+  const explain = (signal) => request("POST", "/explain", { body: { configuration }, signal });
+  const { value, problem } = useReading(explain, configuration, index);
+  return problem ? { problem } : { explanation: value };
+}
+
+function Fields({ values, change, view }) {
+  const bridges = [
+    ...new Set(view.list("servers").flatMap((server) => server.facts?.bridges.map((bridge) => bridge.name) ?? [])),
+  ];
+  const set = (name) => (event) => change({ [name]: event.target.value });
+  return html`
+    <${Field}
+      label="Name"
+      value=${values.name}
+      onInput=${set("name")}
+      data-focus
+      required
+      pattern="[A-Za-z0-9][A-Za-z0-9._\\-]*"
+      placeholder="web02"
+    />
+    <div class="pair">
+      <${SizeField}
+        label="Memory"
+        least=${32}
+        required
+        value=${values.memory}
+        onAmount=${(memory) => memory && change({ memory })}
+      />
+      <${Field} label="Virtual CPUs" type="number" min="1" value=${values.cpus} onInput=${set("cpus")} />
+    </div>
+    <${Field} label="Type" value=${values.type} options=${TYPES} onChange=${set("type")} />
+    <${Field}
+      label="Disk"
+      value=${values.disk}
+      onInput=${set("disk")}
+      placeholder="/OVS/disks/web02.img"
+      help="A file or device on the servers."
+    />
+    <${Field}
+      label="ISO file"
+      value=${values.cd}
+      onInput=${set("cd")}
+      placeholder="/OVS/iso/debian-12.iso"
+      help="It starts from the CD if there is one."
+    />
+    <${Field}
+      label="Network"
+      value=${values.bridge}
+      options=${[["", "None"], ...bridges.map((bridge) => [bridge, `Bridge ${bridge}`])]}
+      onChange=${set("bridge")}
+    />
+  `;
+}
+
+/** Creates the machine, and starts it if wanted. A refused start leaves the machine, and its page says why. */
+async function create(configuration, isStarting, onCreated) {
+  const { machine } = await request("POST", "/vms", { body: { configuration } }).then(arrival);
+  onCreated();
+  if (isStarting) await act(machine, "start");
+  go(`/ui/vms/${part(machine.name)}`);
+}
+
+function ConfigForm({ way, view }) {
+  const [{ text, isStarting, ...values }, change, forget] = useDraft("machine", EMPTY);
+  const write = (written) => change({ text: written });
+  const [state, set] = useState({});
+  const configuration =
+    way === "config" && text !== undefined ? text : writeConfig({ ...values, name: values.name || "new-machine" });
+  const { explanation, problem } = usePlacement(configuration, view.index);
+  const submit = async (event) => {
+    event.preventDefault();
+    set({ isBusy: true });
+    await create(configuration, isStarting, forget).catch((refusal) => set({ problem: refusal }));
+  };
+  return html`
+    <form class="columns wide-first" onSubmit=${submit}>
+      <${Card}>
+        <div class="fields">
+          ${way === "config" ? html`
+            <${Field}
+              label="vm.cfg"
+              rows="16"
+              class="code"
+              value=${configuration}
+              onInput=${(event) => write(event.target.value)}
+              help="As for xm, xl and Oracle VM."
+            />
+            <label class="button file">
+              Open a file
+              <input type="file" class="hidden" onChange=${async (event) => write(await event.target.files[0].text())} />
+            </label>
+          ` : html`
+            <${Fields} values=${values} change=${change} view=${view} />
+          `}
+          <${Check} label="Start it now" checked=${isStarting} onChange=${(event) => change({ isStarting: event.target.checked })} />
+        </div>
+        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => set({})} />
+        <footer>
+          <a class="button" href="/ui/vms" onClick=${forget}>
+            Cancel
+          </a>
+          <button
+            type="submit"
+            class="button primary"
+            disabled=${state.isBusy || Boolean(view.blockedReason) || (way !== "config" && !values.name)}>
+            ${state.isBusy ? "Requested …" : "Create"}
+          </button>
+        </footer>
+      <//>
+      <${Card} title="Where it would run">
+        ${explanation && html`
+          <p class="note">
+            ${explanation.chosen ? html`
+              It would start on <b>${explanation.chosen}</b>.
+            ` : (
+              "No server can start it now. You can create it anyway."
+            )}
+          </p>
+          <${PlacementPicture} explanation=${explanation} />
+        `}
+        ${problem && html`<p class="note">${problem.message}</p>`}
+        <p class="note">${size(view.pool?.free.memoryMiB)} of memory is free in the pool.</p>
+      <//>
+    </form>
+  `;
+}
+
+export function NewMachineScreen() {
+  const view = usePool();
+  const { features } = useSession();
+  const ways = [
+    ...(features.includes("storage") ? [["template", "From a template or CD"]] : []),
+    ["form", "By hand"],
+    ["config", "From a vm.cfg"],
+  ];
+  const way = readRoute().query.get("from") ?? ways[0][0];
+  return html`
+    <p class="crumbs">
+      <a href="/ui/vms">Machines</a>
+    </p>
+    <${Heading} title="New machine" />
+    <div class="chips" role="group" aria-label="Made from">
+      ${ways.map(([id, word]) => html`
+        <button key=${id} type="button" aria-pressed=${way === id} onClick=${() => setQuery({ from: id })}>
+          ${word}
+        </button>
+      `)}
+    </div>
+    ${way === "template" ? html`<${TemplateForm} view=${view} />` : html`<${ConfigForm} way=${way} view=${view} />`}
+  `;
+}

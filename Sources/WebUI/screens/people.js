@@ -1,0 +1,302 @@
+// Accounts and groups. Everybody sees the own account; administrators see all.
+import { html, useState } from "../base/preact.js";
+import { getAll, part, request } from "../base/api.js";
+import { menuItem } from "../base/dangers.js";
+import { usePool } from "../base/pool.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, size } from "../base/words.js";
+import { Button, Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Field, FormDialog, Menu } from "../components/dialog.js";
+import { Status } from "../components/icon.js";
+import { OwnAccount } from "./own-account.js";
+
+const ROLES = [
+  ["viewer", "Viewer: sees everything"],
+  ["user", "User: manages own machines and those of the groups"],
+  ["manager", "Manager: manages all machines and rules"],
+  ["administrator", "Administrator: can do everything"],
+  ["monitor", "Monitor: reads the metrics"],
+];
+const STATUSES = {
+  active: { word: "Active", symbol: "done", tone: "good" },
+  locked: { word: "Locked", symbol: "lock", tone: "warn" },
+  expired: { word: "Expired", symbol: "clock", tone: "quiet" },
+};
+const list = (text) => text.split(/[\s,]+/).filter(Boolean);
+
+function AccountDialog({ account, onClose }) {
+  const submit = async (form) => {
+    const groups = list(form.get("groups"));
+    if (!account)
+      return request("POST", "/accounts", {
+        body: { name: form.get("name"), role: form.get("role"), groups, password: form.get("password") },
+      });
+    const addGroups = groups.filter((group) => !account.groups.includes(group));
+    const removeGroups = account.groups.filter((group) => !groups.includes(group));
+    return request("PATCH", `/accounts/${part(account.name)}`, {
+      body: {
+        ...(form.get("role") !== account.role && { role: form.get("role") }),
+        ...(addGroups.length && { addGroups }),
+        ...(removeGroups.length && { removeGroups }),
+      },
+    });
+  };
+  return html`
+    <${FormDialog}
+      title=${account ? `Account ${account.name}` : "New account"}
+      action=${account ? "Save" : "Create"}
+      onClose=${onClose}
+      onSubmit=${submit}>
+      ${!account && html`<${Field} label="Name" name="name" required data-focus pattern="[A-Za-z0-9._\\-]{1,64}" />`}
+      <${Field} label="Role" name="role" value=${account?.role ?? "user"} options=${ROLES} />
+      <${Field}
+        label="Groups"
+        name="groups"
+        value=${account?.groups.join(", ")}
+        placeholder="shop, lab"
+        help="Members of a group share its machines."
+      />
+      ${!account && html`
+        <${Field}
+          label="First password"
+          name="password"
+          type="password"
+          autocomplete="new-password"
+          required
+          minlength="10"
+          help="At least 10 characters. The person can change it."
+        />
+      `}
+    <//>
+  `;
+}
+
+function GroupDialog({ group, onClose }) {
+  return html`
+    <${FormDialog}
+      title=${group ? `Group ${group.name}` : "New group"}
+      action=${group ? "Save" : "Create"}
+      onClose=${onClose}
+      onSubmit=${(form) =>
+        request(group ? "PATCH" : "POST", group ? `/groups/${part(group.name)}` : "/groups", {
+          body: {
+            ...(form.get("name") !== group?.name && { name: form.get("name") }),
+            memoryLimitMiB: Number(form.get("memory")) * 1024,
+            virtualCPULimit: Number(form.get("cpus")),
+          },
+        })
+      }>
+      <${Field} label="Name" name="name" value=${group?.name} required data-focus />
+      <${Field}
+        label="Memory limit in GiB"
+        name="memory"
+        type="number"
+        min="0"
+        value=${(group?.memoryLimitMiB ?? 0) / 1024}
+        help="For all its running machines together. 0 is no limit."
+      />
+      <${Field} label="Limit of virtual CPUs" name="cpus" type="number" min="0" value=${group?.virtualCPULimit ?? 0} />
+    <//>
+  `;
+}
+
+const PasswordDialog = ({ account, onClose }) => html`
+  <${FormDialog}
+    title=${`New password for ${account.name}`}
+    action="Set password"
+    onClose=${onClose}
+    onSubmit=${(form) =>
+      request("PUT", `/accounts/${part(account.name)}/password`, { body: { password: form.get("password") } })
+    }>
+    <${Field}
+      label="New password"
+      name="password"
+      type="password"
+      autocomplete="new-password"
+      minlength="10"
+      required
+      data-focus
+      help="All sessions of the account end."
+    />
+  <//>
+`;
+
+const item = (action, { name }, send) => menuItem(action, () => attempt(action, [name], send));
+
+function Accounts({ accounts, isAdministrator, again, run }) {
+  const [dialog, open] = useState(null);
+  const close = () => {
+    open(null);
+    again();
+  };
+  const menu = (account) => [
+    ["Role and groups", "edit", () => open({ kind: "edit", account })],
+    ["New password", "lock", () => open({ kind: "password", account })],
+    item(account.status === "locked" ? "unlock-account" : "lock-account", account, () =>
+      run(request("PATCH", `/accounts/${part(account.name)}`, { body: { isLocked: account.status !== "locked" } })),
+    ),
+    item("delete-account", account, () => request("DELETE", `/accounts/${part(account.name)}`).then(() => again())),
+  ];
+  return html`
+    <${Card}
+      title="Accounts"
+      actions=${
+        isAdministrator && html`
+          <${Button} kind="small" icon="plus" onClick=${() => open({ kind: "edit" })}>
+            New account
+          <//>
+        `
+      }>
+      <table class="plain">
+        <thead>
+          <tr>
+            <th>Name</th>
+            <th>Role</th>
+            <th>Groups</th>
+            <th>Status</th>
+            <th>Expires</th>
+            <th>
+              <span class="hidden">Actions</span>
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          ${accounts.map((account) => html`
+            <tr key=${account.name}>
+              <td>
+                <b>${account.name}</b>
+                ${account.isYours && html`<span class="badge">you</span>`}
+              </td>
+              <td>${account.role}</td>
+              <td>${account.groups.join(", ") || "–"}</td>
+              <td>
+                <${Status} status=${STATUSES[account.status]} />
+              </td>
+              <td>
+                <${Time} at=${account.expiresAt} />
+              </td>
+              <td>${isAdministrator && html`<${Menu} label=${`Actions for ${account.name}`} items=${menu(account)} />`}</td>
+            </tr>
+          `)}
+        </tbody>
+      </table>
+      ${dialog?.kind === "edit" && html`<${AccountDialog} account=${dialog.account} onClose=${close} />`}
+      ${dialog?.kind === "password" && html`<${PasswordDialog} account=${dialog.account} onClose=${close} />`}
+    <//>
+  `;
+}
+
+function Groups({ groups, isAdministrator, again, run }) {
+  const [dialog, open] = useState(null);
+  const limit = (used, most, show) => `${show(used)}${most ? ` of ${show(most)}` : ""}`;
+  return html`
+    <${Card}
+      title="Groups"
+      actions=${
+        isAdministrator && html`
+          <${Button} kind="small" icon="plus" onClick=${() => open({})}>
+            New group
+          <//>
+        `
+      }>
+      ${groups.length ? html`
+        <table class="plain">
+          <thead>
+            <tr>
+              <th>Name</th>
+              <th>Members</th>
+              <th>Machines</th>
+              <th>Memory</th>
+              <th>Virtual CPUs</th>
+              <th>
+                <span class="hidden">Actions</span>
+              </th>
+            </tr>
+          </thead>
+          <tbody>
+            ${groups.map((group) => html`
+              <tr key=${group.name}>
+                <td>
+                  <b>${group.name}</b>
+                </td>
+                <td>${group.members.join(", ") || "–"}</td>
+                <td>
+                  <a href=${`/ui/vms?q=${part(group.name)}`}>${count(group.machineCount, "machine")}</a>
+                </td>
+                <td>${limit(group.usedMemoryMiB, group.memoryLimitMiB, size)}</td>
+                <td>${limit(group.usedVirtualCPUs, group.virtualCPULimit, String)}</td>
+                <td>
+                  ${isAdministrator && html`
+                    <${Menu}
+                      label=${`Actions for ${group.name}`}
+                      items=${[
+                        ["Change", "edit", () => open({ group })],
+                        item("delete-group", group, () => run(request("DELETE", `/groups/${part(group.name)}`))),
+                      ]}
+                    />
+                  `}
+                </td>
+              </tr>
+            `)}
+          </tbody>
+        </table>
+      ` : html`
+        <${Empty} icon="people" title="No groups">
+          The members of a group share its machines.
+        <//>
+      `}
+      ${dialog && html`
+        <${GroupDialog}
+          group=${dialog.group}
+          onClose=${() => {
+            open(null);
+            again();
+          }}
+        />
+      `}
+    <//>
+  `;
+}
+
+export function PeopleScreen() {
+  const view = usePool();
+  const session = useSession();
+  const [problem, fail] = useState(null);
+  const [round, next] = useState(0);
+  const again = () => next((number) => number + 1);
+  const run = (promise) =>
+    promise.then(() => {
+      fail(null);
+      again();
+    }, fail);
+  const { value, problem: refusal } = useReading(
+    async () => {
+      const query = { consistency: "stale", ...(view.isPast && { at: view.index }) };
+      const [accounts, groups] = await Promise.all([getAll("/accounts", "accounts", query), getAll("/groups", "groups", query)]);
+      return { accounts: accounts.documents, groups: groups.documents };
+    },
+    `${round} ${view.isPast}`,
+    view.index,
+  );
+  const isAdministrator = mayAct(session, "administrator") && !view.blockedReason;
+  const tabs = { accounts: ["Accounts", Accounts], groups: ["Groups", Groups], ...(!view.isPast && { you: ["Your account", OwnAccount] }) };
+  return html`
+    <${Heading}
+      title="People"
+      note=${value && `${count(value.accounts.length, "account")}, ${count(value.groups.length, "group")}`}
+    />
+    <${ProblemBox} problem=${problem ?? refusal} onDismiss=${() => fail(null)} />
+    ${value && html`
+      <${Tabs}
+        label="People"
+        tabs=${tabs}
+        ...${value}
+        isAdministrator=${isAdministrator}
+        again=${again}
+        run=${run}
+        blockedReason=${view.blockedReason}
+      />
+    `}
+  `;
+}

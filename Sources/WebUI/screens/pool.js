@@ -1,0 +1,185 @@
+// The first screen: what needs attention, then the pool as a picture.
+import { html, useEffect, useState } from "../base/preact.js";
+import { part } from "../base/api.js";
+import { usePool } from "../base/pool.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, digits, machineStatus, percent, serverStatus, size } from "../base/words.js";
+import { Card, Empty, Heading } from "../components/basics.js";
+import { EventList } from "../components/events.js";
+import { Icon, Status } from "../components/icon.js";
+import { LoadCard } from "../components/load.js";
+import { MemoryBar } from "../components/picture.js";
+import { SliderButton } from "../components/time-bar.js";
+
+/** Everything that somebody should look at, the worst first. */
+function troubles(view) {
+  const found = [];
+  const add = (status, title, href, text) => found.push({ status, title, href, text });
+  for (const text of view.pool?.blockedReasons ?? [])
+    add({ tone: "warn", symbol: "error", word: "Pool" }, "Pool", "/ui/settings", text);
+  for (const server of view.list("servers")) {
+    if (server.status !== "active" && server.status !== "maintenance") {
+      add(
+        serverStatus(server.status),
+        server.name,
+        `/ui/servers/${part(server.name)}`,
+        server.blockedReason ?? `${count(view.countMachinesOn(server.name), "machine")} on this server.`,
+      );
+    }
+  }
+  for (const machine of view.troubledMachines())
+    add(machineStatus(machine), machine.name, `/ui/vms/${part(machine.name)}`, machine.blockedReason ?? machine.cause);
+  for (const rule of view.list("rules")) {
+    for (const breach of rule.broken) {
+      add(
+        { tone: "warn", symbol: "error", word: "Rule broken" },
+        rule.name,
+        "/ui/servers?tab=rules",
+        `${breach.machines.join(", ")} on ${breach.server}`,
+      );
+    }
+  }
+  return found;
+}
+
+const Figure = ({ value, word, share, href }) => html`
+  <a class="figure" href=${href}>
+    <strong>${value}</strong>
+    <span>${word}</span>
+    ${share !== undefined && html`
+      <div class="share" aria-hidden="true">
+        <div style=${{ width: `${100 * share}%` }}></div>
+      </div>
+    `}
+  </a>
+`;
+
+/** The first servers are drawn at once, and all others after the first picture. */
+const FIRST_SERVERS = 16;
+
+export function PoolScreen() {
+  const [most, show] = useState(FIRST_SERVERS);
+  useEffect(() => {
+    const timer = setTimeout(() => show(Infinity), 50);
+    return () => clearTimeout(timer);
+  }, []);
+  const view = usePool();
+  const session = useSession();
+  if (!view.pool)
+    return html`
+      <${Heading} title="Pool" />
+      <div class="skeleton"></div>
+    `;
+  const found = view.once("troubles", () => troubles(view));
+  const { capacity, free } = view.pool;
+  const servers = view.list("servers");
+  const running = view.census.count((machine) => machine.status === "Running");
+  const widest = Math.max(1, ...servers.map((server) => server.capacity.memoryMiB || server.facts?.totalMemoryMiB || 0));
+  const used = (field) => (capacity[field] ? 1 - free[field] / capacity[field] : 0);
+  const sum = (field) => view.list("repositories").reduce((total, repository) => total + repository[field], 0);
+  const diskSpace = { capacity: sum("capacityMiB"), free: sum("freeMiB") };
+  return html`
+    <${Heading}
+      title="Pool"
+      note=${
+        found.length
+          ? `${count(found.length, "thing")} ${found.length === 1 ? "needs" : "need"} attention`
+          : "Everything is fine"
+      }>
+      <${SliderButton} />
+      ${mayAct(session, "user") && !view.isPast && html`
+        <a class="button primary" href="/ui/vms/new">
+          <${Icon} name="plus" size=${16} />
+          New machine
+        </a>
+      `}
+    <//>
+    ${found.length > 0 && html`
+      <${Card} title="Needs attention" kind="attention">
+        <ul class="troubles">
+          ${found.slice(0, 6).map((trouble) => html`
+            <li key=${trouble.href + trouble.text}>
+              <a href=${trouble.href}>
+                <${Status} status=${trouble.status} />
+                <b>${trouble.title}</b>
+                <span>${trouble.text}</span>
+                <${Icon} name="right" />
+              </a>
+            </li>
+          `)}
+        </ul>
+        ${found.length > 6 && html`
+          <a class="more" href="/ui/vms?status=attention">
+            Show all ${digits(found.length)}
+          </a>
+        `}
+      <//>
+    `}
+    <div class="figures">
+      <${Figure} value=${digits(running)} word=${`of ${count(view.machines.size, "machine")} running`} href="/ui/vms" />
+      <${Figure}
+        value=${digits(servers.filter((server) => server.status === "active").length)}
+        word=${`of ${count(servers.length, "server")} active`}
+        href="/ui/servers"
+      />
+      <${Figure}
+        value=${size(free.memoryMiB)}
+        word=${`memory free, ${percent(used("memoryMiB"))} used`}
+        share=${used("memoryMiB")}
+        href="/ui/servers"
+      />
+      <${Figure}
+        value=${digits(free.virtualCPUs)}
+        word=${`virtual CPUs free, ${percent(used("virtualCPUs"))} used`}
+        share=${used("virtualCPUs")}
+        href="/ui/servers"
+      />
+      ${diskSpace.capacity > 0 && html`
+        <${Figure}
+          value=${size(diskSpace.free)}
+          word=${`disk space free, ${percent(1 - diskSpace.free / diskSpace.capacity)} used`}
+          share=${1 - diskSpace.free / diskSpace.capacity}
+          href="/ui/storage?tab=repositories"
+        />
+      `}
+    </div>
+    <${Card}
+      title="Memory"
+      actions=${
+        html`<p class="legend">
+          <i class="good"></i>Running <i class="busy"></i>In progress <i class="held"></i>Paused <i class="bad"></i>Error${" "}
+          <i class="free"></i>Free
+        </p>`
+      }>
+      ${servers.length === 0 && html`<${Empty} title="No servers">Create a join token in the settings.<//>`}
+      <ul class="pool-picture">
+        ${servers.slice(0, most).map((server) => html`
+          <li key=${server.id}>
+            <a class="who" href=${`/ui/servers/${part(server.name)}`}>
+              <b>${server.name}</b>
+              ${server.status === "active" ? html`
+                <small>
+                  ${server.isMaster || server.name === view.master ? "master · " : ""}
+                  ${count(view.countMachinesOn(server.name), "machine")}
+                </small>
+              ` : html`
+                <${Status} status=${serverStatus(server.status)} />
+              `}
+            </a>
+            <${MemoryBar} server=${server} machines=${view.machinesOn(server.name)} widest=${widest} />
+          </li>
+        `)}
+      </ul>
+    <//>
+    <${LoadCard} title="Load of the last day" />
+    <${Card}
+      title="Latest"
+      actions=${
+        html`<a class="more" href="/ui/history">
+          All events
+        </a>`
+      }>
+      <${EventList} version=${view.index} limit=${8} />
+    <//>
+  `;
+}

@@ -1,0 +1,304 @@
+// One server: its machines as a picture, its hardware, and maintenance.
+import { html, useState } from "../base/preact.js";
+import { act, allows } from "../base/actions.js";
+import { get, part, request } from "../base/api.js";
+import { menuItem } from "../base/dangers.js";
+import { usePool } from "../base/pool.js";
+import { go } from "../base/route.js";
+import { mayAct, useSession } from "../base/session.js";
+import { bandwidth, count, digits, serverStatus, size } from "../base/words.js";
+import { arrivalNote, maintenanceNote } from "../base/maintenance.js";
+import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter, useReading } from "../components/basics.js";
+import { Confirmation, Names, attempt } from "../components/confirmation.js";
+import { Dialog, Field, Menu } from "../components/dialog.js";
+import { EventList } from "../components/events.js";
+import { Icon, Status } from "../components/icon.js";
+import { LoadCard } from "../components/load.js";
+import { MachineStatus } from "../components/machine-parts.js";
+import { MemoryBar } from "../components/picture.js";
+
+/** Before a server goes into maintenance: which machines can leave, and why others cannot. */
+function MaintenanceDialog({ server, view, onClose }) {
+  const { value, problem } = useReading(
+    (signal) => get(`/servers/${part(server.name)}`, undefined, signal),
+    server.name,
+    view.index,
+  );
+  const [failure, fail] = useState(null);
+  const placed = value?.machines ?? [];
+  const leaving = placed.filter(
+    (entry) => !entry.blockedReason && allows(view.named("machines", entry.name) ?? { operations: [] }, "migrate"),
+  );
+  const staying = placed.filter((entry) => !leaving.includes(entry));
+  const arrival = arrivalNote(server, view);
+  const begin = async (withMigration) => {
+    try {
+      await request("PUT", `/servers/${part(server.name)}/maintenance`);
+      // The pool chooses a target for each machine. A refusal is shown beside the machine.
+      if (withMigration) leaving.forEach((entry) => act(view.named("machines", entry.name), "migrate", {}));
+      onClose();
+    } catch (error) {
+      fail(error);
+    }
+  };
+  return html`
+    <${Dialog} title=${`Maintenance of ${server.name}`} onClose=${onClose}>
+      <div class="fields">
+        <${ProblemBox} problem=${problem ?? failure} />
+        <p>No machine starts on ${server.name} during its maintenance. Its machines run on until they leave.</p>
+        ${leaving.length > 0 && html`
+          <h3>${count(leaving.length, "machine")} can leave</h3>
+          <ul class="names">
+            ${leaving.map((entry) => html`
+              <li key=${entry.name}>
+                <${Icon} name="done" size=${16} />
+                ${entry.name}
+              </li>
+            `)}
+          </ul>
+        `}
+        ${staying.length > 0 && html`
+          <h3>${count(staying.length, "machine")} cannot leave</h3>
+          <ul class="names">
+            ${staying.map((entry) => html`
+              <li key=${entry.name}>
+                <${Icon} name="close" size=${16} />
+                ${entry.name}
+                <span>${entry.blockedReason ?? "It does not run."}</span>
+              </li>
+            `)}
+          </ul>
+        `}
+        ${arrival && html`<p class="note">${arrival} The maintenance does not stop this migration.</p>`}
+        ${value && !placed.length && !arrival && html`<p class="note">No machine is on this server.</p>`}
+      </div>
+      <footer>
+        <${Button} onClick=${onClose}>Cancel<//>
+        <${Button} kind=${leaving.length ? "" : "primary"} onClick=${() => begin(false)}>
+          Only begin
+        <//>
+        ${leaving.length > 0 && html`
+          <${Button} kind="primary" onClick=${() => begin(true)}>
+            Begin, and migrate ${digits(leaving.length)}
+          <//>
+        `}
+      </footer>
+    <//>
+  `;
+}
+
+function DeadDialog({ server, view, onClose }) {
+  const [name, type] = useState("");
+  const machines = view.machinesOn(server.name);
+  return html`
+    <${Confirmation}
+      action="declare-dead"
+      names=${[server.name]}
+      title=${`Declare ${server.name} dead?`}
+      isDisabled=${name !== server.name}
+      onClose=${onClose}
+      onSubmit=${() =>
+        request("POST", `/servers/${part(server.name)}/declare-dead`, { body: { session: server.session?.number ?? 0 } })
+      }>
+      <p>
+        <strong>First see for yourself that the server is off.</strong> If it still runs, its machines run twice, and that
+        destroys their disks.
+      </p>
+      <p>
+        ${machines.length
+          ? `The pool then starts ${count(machines.length, "machine")} on other servers.`
+          : "No machine is on this server."}
+      </p>
+      <${Names} names=${machines.map((machine) => machine.name)} />
+      <${Field}
+        label=${`Type ${server.name} to confirm`}
+        name="name"
+        value=${name}
+        onInput=${(event) => type(event.target.value)}
+        data-focus
+      />
+    <//>
+  `;
+}
+
+const Machines = ({ server, view }) => {
+  const machines = view.machinesOn(server.name);
+  return machines.length ? html`
+    <${Card}>
+      <table class="plain">
+        <thead>
+          <tr>
+            <th>Name</th>
+            <th>Status</th>
+            <th class="number">Memory</th>
+            <th class="number">CPUs</th>
+          </tr>
+        </thead>
+        <tbody>
+          ${machines.slice(0, 500).map((machine) => html`
+            <tr key=${machine.id}>
+              <td>
+                <a href=${`/ui/vms/${part(machine.name)}`}>${machine.name}</a>
+              </td>
+              <td>
+                <${MachineStatus} machine=${machine} />
+              </td>
+              <td class="number">${size(machine.requirements.memoryMiB)}</td>
+              <td class="number">${machine.requirements.virtualCPUs}</td>
+            </tr>
+          `)}
+        </tbody>
+      </table>
+    <//>
+  ` : html`
+    <${Empty} icon="machines" title="No machines on this server">
+      New machines start where the most resources are free.
+    <//>
+  `;
+};
+const Events = ({ server, view }) => html`
+  <${Card}>
+    <${EventList} query=${{ object: `server/${server.name}` }} version=${view.index} />
+  <//>
+`;
+
+function Hardware({ server }) {
+  const { facts } = server;
+  if (!facts) return html`<p class="note">The server has not reported its hardware yet.</p>`;
+  const { processor } = facts;
+  return html`
+    <div class="columns">
+      <${Card} title="CPUs and memory">
+        <${Facts}
+          facts=${[
+            ["CPU", processor?.model],
+            ["Threads", facts.processors],
+            ["Memory", size(facts.totalMemoryMiB)],
+            ["Reserved for Xen", size(facts.reservedMemoryMiB)],
+            ["Hypervisor", facts.hypervisor],
+            ["Machines it can run", facts.domainTypes.join(", ").toUpperCase()],
+            ["Disk writes", facts.slowWriteMilliseconds && `slow, ${facts.slowWriteMilliseconds} ms`],
+          ]}
+        />
+      <//>
+      <${Card} title="Storage">
+        <ul class="devices">
+          ${facts.storageRoots.map((root) => html`
+            <li key=${root.path}>
+              <${Icon} name="storage" />
+              <div>
+                <b>${root.path}</b>
+                <span>
+                  ${root.identity ?? `${size(root.capacityMiB)}, ${root.isShared ? "shared" : "only on this server"}`}
+                </span>
+              </div>
+            </li>
+          `)}
+        </ul>
+      <//>
+      <${Card} title="Network">
+        <ul class="devices">
+          ${facts.bridges.map((bridge) => html`
+            <li key=${bridge.name}>
+              <${Icon} name="migrate" />
+              <div>
+                <b>${bridge.name}</b>
+                <span>${bridge.cards.join(", ") || "no card"}</span>
+              </div>
+            </li>
+          `)}
+        </ul>
+      <//>
+      <${Card} title="Identity">
+        <${Facts}
+          facts=${[
+            ["Address", server.apiAddress],
+            ["Address for other servers", server.peerAddress],
+            ["Votes for the master", server.isVoter === undefined ? undefined : server.isVoter ? "Yes" : "No"],
+            ["Agent", server.session?.agentVersion],
+            ["In the pool since", html`<${Time} at=${server.joinedAt} />`],
+            ["Roles", server.roles.join(", ")],
+            ["Key", html`<code class="key">${server.key}</code>`],
+          ]}
+        />
+      <//>
+    </div>
+  `;
+}
+
+export function ServerScreen({ name }) {
+  const view = usePool();
+  const session = useSession();
+  const [dialog, open] = useState(null);
+  const [problem, fail] = useState(null);
+  const server = view.named("servers", name);
+  if (!server)
+    return html`
+      <${Heading} title=${name} />
+      ${view.isComplete && html`
+        <${Empty} icon="servers" title=${`There is no server ${name}`}>
+          <a href="/ui/servers">Show all servers</a>
+        <//>
+      `}
+    `;
+  const mayChange = mayAct(session, "manager") && !view.blockedReason;
+  const end = () => request("DELETE", `/servers/${part(name)}/maintenance`).then(() => fail(null), fail);
+  const remove = () => leaveAfter(() => request("DELETE", `/servers/${part(name)}`).then(() => go("/ui/servers"))).catch(fail);
+  const machines = view.machinesOn(name);
+  const tabs = {
+    machines: [`Machines ${machines.length}`, Machines],
+    hardware: ["Hardware", Hardware],
+    history: ["History", Events],
+  };
+  const total = server.capacity.memoryMiB || server.facts?.totalMemoryMiB || 1;
+  return html`
+    <p class="crumbs">
+      <a href="/ui/servers">Servers</a>
+    </p>
+    <${Heading} title=${name} note=${server.isMaster || view.master === name ? "Server Pool Master" : undefined}>
+      ${mayChange &&
+        (server.inMaintenance ? html`
+          <${Button} kind="primary" onClick=${end}>
+            End maintenance
+          <//>
+        ` : html`
+          <${Button} onClick=${() => open("maintenance")}>Maintenance<//>
+        `)}
+      ${mayChange && html`
+        <${Menu}
+          label="More actions"
+          items=${[
+            !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => open("dead")),
+            menuItem("remove-server", () => attempt("remove-server", [name], remove)),
+          ]}
+        />
+      `}
+    <//>
+    <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
+    ${(server.failedChecks ?? []).map((check) => html`
+      <div class="advice" key=${check.code}>
+        <${Icon} name="error" />
+        <div><strong>${check.cause}</strong> ${check.remedy}</div>
+      </div>
+    `)}
+    <section class="card state">
+      <div class="now">
+        <${Status} status=${serverStatus(server.status)} />
+        <p role="status">${server.inMaintenance && server.isReachable ? maintenanceNote(server, view) : (server.blockedReason ?? "")}</p>
+      </div>
+      <${MemoryBar} server=${server} machines=${machines} widest=${total} />
+      <${Facts}
+        facts=${[
+          ["Memory", `${size(server.free.memoryMiB)} of ${size(server.capacity.memoryMiB)} free`],
+          ["Virtual CPUs", `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`],
+          ["Network", bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
+          ["Domains that the pool did not start", server.unmanagedDomains?.map((unmanagedDomain) => unmanagedDomain.machine).join(", ")],
+        ]}
+      />
+    </section>
+    <${LoadCard} title="Load of the last day" query=${{ server: name }} />
+    <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
+    ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => open(null)} />`}
+    ${dialog === "dead" && html`<${DeadDialog} server=${server} view=${view} onClose=${() => open(null)} />`}
+  `;
+}

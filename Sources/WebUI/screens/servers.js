@@ -1,0 +1,198 @@
+// All servers with their load, and the rules between machines.
+import { html, useState } from "../base/preact.js";
+import { part, request } from "../base/api.js";
+import { usePool } from "../base/pool.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, digits, percent, serverStatus, size } from "../base/words.js";
+import { Button, Card, Empty, Heading, IconButton, Tabs } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Field, FormDialog } from "../components/dialog.js";
+import { Status } from "../components/icon.js";
+import { Rows } from "../components/rows.js";
+
+const used = (server, field) => (server.capacity[field] ? 1 - server.free[field] / server.capacity[field] : 0);
+const Load = ({ server, field, free }) => html`
+  <span class="load">
+    <span class="share" aria-hidden="true">
+      <span style=${{ width: percent(used(server, field)).replace(" ", "") }}></span>
+    </span>
+    <span>${percent(used(server, field))}</span>
+    <small>${free} free</small>
+  </span>
+`;
+
+const COLUMNS = [
+  {
+    id: "name",
+    title: "Name",
+    draw: (server, tabindex) => html`
+      <a href=${`/ui/servers/${part(server.name)}`} tabindex=${tabindex}>
+        ${server.name}
+      </a>
+    `,
+  },
+  { id: "status", title: "Status", draw: (server) => html`<${Status} status=${serverStatus(server.status)} />` },
+  { id: "machines", title: "Machines", kind: "number", draw: (server) => digits(server.machineCount) },
+  {
+    id: "memory",
+    title: "Memory",
+    draw: (server) => html`<${Load} server=${server} field="memoryMiB" free=${size(server.free.memoryMiB)} />`,
+  },
+  {
+    id: "cpus",
+    title: "Virtual CPUs",
+    draw: (server) => html`<${Load} server=${server} field="virtualCPUs" free=${digits(server.free.virtualCPUs)} />`,
+  },
+];
+
+const Servers = ({ view }) =>
+  view.servers.size ? html`
+    <${Rows}
+      label="Servers"
+      layout="server-rows"
+      items=${view.list("servers")}
+      columns=${COLUMNS}
+      keyOf=${(server) => server.id}
+      rowHeight=${56}
+      narrowHeight=${84}
+    />
+  ` : (
+    view.isComplete && html`
+      <${Empty} icon="servers" title="No servers">
+        Create a join token in the settings.
+      <//>
+    `
+  );
+
+function RuleDialog({ onClose }) {
+  const list = (text) => text.split(/[\s,]+/).filter(Boolean);
+  return html`
+    <${FormDialog}
+      title="New rule"
+      action="Create"
+      onClose=${onClose}
+      onSubmit=${(form) =>
+        request("POST", "/rules", {
+          body: {
+            name: form.get("name"),
+            kind: form.get("kind"),
+            strength: form.get("strength"),
+            machines: list(form.get("machines")),
+            tags: list(form.get("tags")),
+          },
+        })
+      }>
+      <${Field} label="Name" name="name" required data-focus placeholder="web-apart" />
+      <${Field}
+        label="The machines run"
+        name="kind"
+        value="anti-affinity"
+        options=${[
+          ["anti-affinity", "on different servers"],
+          ["affinity", "on the same server"],
+        ]}
+      />
+      <${Field}
+        label="If that is not possible"
+        name="strength"
+        value="hard"
+        options=${[
+          ["hard", "they do not start"],
+          ["soft", "they start anyway"],
+        ]}
+      />
+      <${Field} label="Machines" name="machines" placeholder="web01, web02" />
+      <${Field} label="Or all machines with a tag" name="tags" placeholder="role=web" />
+    <//>
+  `;
+}
+
+function Rules({ view, canAct }) {
+  const [isCreating, create] = useState(false);
+  const rules = view.list("rules");
+  return html`
+    <${Card}
+      title="Rules"
+      actions=${
+        canAct && html`
+          <${Button} kind="small" icon="plus" onClick=${() => create(true)}>
+            New rule
+          <//>
+        `
+      }>
+      ${rules.length ? html`
+        <table class="plain">
+          <thead>
+            <tr>
+              <th>Name</th>
+              <th>Effect</th>
+              <th>Machines</th>
+              <th>Now</th>
+              <th>
+                <span class="hidden">Actions</span>
+              </th>
+            </tr>
+          </thead>
+          <tbody>
+            ${rules.map((rule) => html`
+              <tr key=${rule.id}>
+                <td>
+                  <b>${rule.name}</b>
+                </td>
+                <td>
+                  ${rule.kind === "affinity" ? "Together" : "Apart"}, ${rule.strength}
+                </td>
+                <td>${[...rule.machines, ...rule.tags].join(", ")}</td>
+                <td>
+                  ${rule.broken.length ? html`
+                    <${Status}
+                      status=${{
+                        symbol: "error",
+                        tone: "warn",
+                        word: `Broken on ${rule.broken.map((breach) => breach.server).join(", ")}`,
+                      }}
+                    />
+                  ` : html`
+                    <${Status} status=${{ symbol: "done", tone: "good", word: "Kept" }} />
+                  `}
+                </td>
+                <td>
+                  ${canAct && html`
+                    <${IconButton}
+                      icon="trash"
+                      label=${`Delete rule ${rule.name}`}
+                      onClick=${() => attempt("delete-rule", [rule.name], () => request("DELETE", `/rules/${part(rule.name)}`))}
+                    />
+                  `}
+                </td>
+              </tr>
+            `)}
+          </tbody>
+        </table>
+      ` : html`
+        <${Empty} icon="migrate" title="No rules">
+          Rules keep machines on the same server, or apart.
+        <//>
+      `}
+      ${isCreating && html`<${RuleDialog} onClose=${() => create(false)} />`}
+    <//>
+  `;
+}
+
+export function ServersScreen() {
+  const view = usePool();
+  const session = useSession();
+  const broken = view.list("rules").filter((rule) => rule.broken.length).length;
+  return html`
+    <${Heading}
+      title="Servers"
+      note=${view.pool && `${count(view.servers.size, "server")}, ${size(view.pool.free.memoryMiB)} free`}
+    />
+    <${Tabs}
+      label="Servers and rules"
+      tabs=${{ servers: ["Servers", Servers], rules: [`Rules${broken ? ` (${broken} broken)` : ""}`, Rules] }}
+      view=${view}
+      canAct=${mayAct(session, "manager") && !view.blockedReason}
+    />
+  `;
+}

@@ -1,0 +1,201 @@
+// Settings of the pool, join tokens for servers, and how these pages look.
+import { html, useState } from "../base/preact.js";
+import { get, getAll, request } from "../base/api.js";
+import { usePool } from "../base/pool.js";
+import { mayAct, useSession } from "../base/session.js";
+import { readTheme, setTheme } from "../base/theme.js";
+import { duration } from "../base/words.js";
+import { Button, Card, Facts, Heading, IconButton, ProblemBox, Time, useReading } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Field, FormDialog } from "../components/dialog.js";
+import { Status } from "../components/icon.js";
+import { CertificateCard } from "./certificate.js";
+import { SecretDialog } from "./own-account.js";
+
+const lines = (text) =>
+  text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter(Boolean);
+const TOKENS = {
+  unused: { word: "Unused", symbol: "clock", tone: "busy" },
+  used: { word: "Used", symbol: "done", tone: "good" },
+  revoked: { word: "Revoked", symbol: "close", tone: "quiet" },
+  expired: { word: "Expired", symbol: "clock", tone: "quiet" },
+};
+
+/** The paths that were added and those that were removed, since the pool takes only these. */
+const difference = (before = [], after) => [
+  after.filter((path) => !before.includes(path)),
+  before.filter((path) => !after.includes(path)),
+];
+
+function SettingsDialog({ settings, onClose }) {
+  const submit = (form) => {
+    const [allowDiskPaths, disallowDiskPaths] = difference(settings.allowedDiskPaths, lines(form.get("released")));
+    const changes = {
+      overcommitRatio: Number(form.get("ratio")),
+      voterLimit: Number(form.get("voters")),
+      voterReplacementSeconds: Number(form.get("replacement")),
+      voters: form.get("chosen").split(/[\s,]+/).filter(Boolean),
+    };
+    const paths = Object.entries({ allowDiskPaths, disallowDiskPaths }).filter(([, found]) => found.length);
+    return request("PATCH", "/pool/settings", {
+      body: { ...changes, ...Object.fromEntries(paths) },
+      match: `"${settings.changedAt}"`,
+    });
+  };
+  return html`
+    <${FormDialog} title="Settings of the pool" action="Save" onClose=${onClose} onSubmit=${submit}>
+      <${Field}
+        label="Virtual CPUs for each physical CPU"
+        name="ratio"
+        type="number"
+        min="1"
+        value=${settings.overcommitRatio}
+        data-focus
+      />
+      <${Field} label="Servers that vote" name="voters" value=${String(settings.voterLimit)} options=${["1", "3", "5", "7"]} />
+      <${Field}
+        label="Chosen voters"
+        name="chosen"
+        value=${settings.voters?.join(", ")}
+        help="The names of 1, 3, 5 or 7 servers. Leave it empty to let the pool choose."
+      />
+      <${Field}
+        label="Seconds until a silent voter is replaced"
+        name="replacement"
+        type="number"
+        min="0"
+        value=${settings.voterReplacementSeconds}
+      />
+      <${Field}
+        label="User disk paths, one on each line"
+        name="released"
+        rows="3"
+        value=${settings.allowedDiskPaths?.join("\n")}
+        help="Users may use every file there as a disk."
+      />
+    <//>
+  `;
+}
+
+function JoinTokens({ canAct, index }) {
+  const [secret, show] = useState(null);
+  const [problem, fail] = useState(null);
+  const { value } = useReading(
+    async () => (await getAll("/tokens", "tokens", { consistency: "stale" })).documents,
+    "tokens",
+    index,
+  );
+  const create = () =>
+    request("POST", "/tokens", { body: {} }).then((answer) => {
+      show(answer.token);
+      fail(null);
+    }, fail);
+  const shown = [...(value ?? [])].reverse().slice(0, 10);
+  return html`
+    <${Card}
+      title="Add a server"
+      actions=${
+        canAct && html`
+          <${Button} kind="small" icon="plus" onClick=${create}>
+            New join token
+          <//>
+        `
+      }>
+      <${ProblemBox} problem=${problem} />
+      <p>
+        Each server joins with a token of its own. On the new server, run <code>ovm pool join TOKEN</code>.
+      </p>
+      <ul class="devices">
+        ${shown.map((token) => html`
+          <li key=${token.id}>
+            <div>
+              <b>Token ${token.id}</b>
+              <span>
+                ${token.usedBy ? (
+                  `Server ${token.usedBy}`
+                ) : html`
+                  Until <${Time} at=${token.expiresAt} />
+                `}
+              </span>
+            </div>
+            <${Status} status=${TOKENS[token.status]} />
+            ${canAct && token.status === "unused" && html`
+              <${IconButton}
+                icon="trash"
+                label=${`Revoke token ${token.id}`}
+                onClick=${() => attempt("revoke-join-token", [token.id], () => request("DELETE", `/tokens/${token.id}`))}
+              />
+            `}
+          </li>
+        `)}
+      </ul>
+      ${secret && html`
+        <${SecretDialog} title="Join token" text=${`ovm pool join ${secret}`} onClose=${() => show(null)}>
+          <p>Run this on the new server within three hours. It is not shown again.</p>
+        <//>
+      `}
+    <//>
+  `;
+}
+
+export function SettingsScreen() {
+  const view = usePool();
+  const session = useSession();
+  const [isChanging, change] = useState(false);
+  const [theme, choose] = useState(readTheme);
+  const canAct = mayAct(session, "administrator") && !view.blockedReason;
+  const settings = view.pool?.settings;
+  const pick = (next) => {
+    setTheme(next);
+    choose(next);
+  };
+  return html`
+    <${Heading} title="Settings" note=${view.pool?.name} />
+    <div class="flow">
+      <${Card} title="Appearance">
+        <div class="chips" role="group" aria-label="Theme">
+          ${[
+            ["system", "As the system"],
+            ["light", "Light"],
+            ["dark", "Dark"],
+          ].map(([id, word]) => html`
+            <button key=${id} type="button" aria-pressed=${theme === id} onClick=${() => pick(id)}>
+              ${word}
+            </button>
+          `)}
+        </div>
+        <p class="note">
+          Keys: <kbd>/</kbd> or <kbd>Ctrl K</kbd> search, <kbd>↑</kbd> <kbd>↓</kbd> move in lists, <kbd>Space</kbd> selects.
+        </p>
+      <//>
+      ${settings && html`
+        <${Card}
+          title="Pool"
+          actions=${
+            canAct && html`
+              <${Button} kind="small" onClick=${() => change(true)}>
+                Change
+              <//>
+            `
+          }>
+          <${Facts}
+            facts=${[
+              ["Virtual CPUs for each CPU", settings.overcommitRatio],
+              ["Servers that vote", settings.voters?.join(", ") ?? `at most ${settings.voterLimit}`],
+              ["Voters now", view.list("servers").filter((server) => server.isVoter).map((server) => server.name).join(", ")],
+              ["A silent voter is replaced after", duration(settings.voterReplacementSeconds * 1000)],
+              ["User disk paths", settings.allowedDiskPaths?.join(", ") || "None"],
+              ["Pool", html`<code>${view.pool.id}</code>`],
+            ]}
+          />
+        <//>
+      `}
+      <${JoinTokens} canAct=${canAct} index=${view.index} />
+      <${CertificateCard} canAct=${canAct} index=${view.index} />
+    </div>
+    ${isChanging && html`<${SettingsDialog} settings=${settings} onClose=${() => change(false)} />`}
+  `;
+}

@@ -1,0 +1,458 @@
+// Repositories, disks, ISO files and templates.
+import { html, useState } from "../base/preact.js";
+import { part, request } from "../base/api.js";
+import { menuItem } from "../base/dangers.js";
+import { usePool } from "../base/pool.js";
+import { go } from "../base/route.js";
+import { mayAct, useSession } from "../base/session.js";
+import { upload } from "../base/upload.js";
+import { count, percent, size, storageStatus } from "../base/words.js";
+import { Button, Card, Empty, Heading, IconButton, ProblemBox, Progress, Tabs } from "../components/basics.js";
+import { Confirmation, Names, attempt } from "../components/confirmation.js";
+import { Check, Field, FormDialog, Menu, SizeField } from "../components/dialog.js";
+import { Icon, Status } from "../components/icon.js";
+import { LargerDialog, TemplateDialog } from "../components/volume-parts.js";
+import { RepositoryMenu } from "../components/repository-parts.js";
+
+const plainName = (file) => file.replace(/\.[^.]*$/, "").replace(/[^A-Za-z0-9._-]+/g, "-");
+
+const UPLOADS = {
+  iso: ["Upload an ISO file", ".iso"],
+  package: ["Upload a disk image", ".qcow2, .vmdk, .vhd, .img or .ova"],
+};
+
+function UploadDialog({ kind, mayFetch, onClose }) {
+  const [share, report] = useState(null);
+  const [name, type] = useState("");
+  const [chosen, choose] = useState(null);
+  return html`
+    <${FormDialog}
+      title=${UPLOADS[kind][0]}
+      action="Upload"
+      onClose=${onClose}
+      onSubmit=${async (form) => {
+        const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined };
+        if (form.get("url")) return request("POST", "/volumes", { body: { ...fields, url: form.get("url") } });
+        report(0);
+        return upload(form.get("file"), fields, report).finally(() => report(null));
+      }}>
+      <label class="drop">
+        <${Icon} name="upload" size=${28} />
+        <b>${chosen ? `${chosen.name}, ${size(Math.ceil(chosen.size / 1048576))}` : "Choose a file"}</b>
+        <span>${UPLOADS[kind][1]}</span>
+        <input
+          type="file"
+          name="file"
+          class="hidden"
+          onChange=${({ target }) => {
+            choose(target.files[0]);
+            type(plainName(target.files[0]?.name ?? ""));
+          }}
+        />
+      </label>
+      ${mayFetch && html`
+        <${Field}
+          label="Or an address from which a server fetches it"
+          name="url"
+          type="url"
+          placeholder="https://…"
+          onChange=${(event) => !name && type(plainName(event.target.value.split("/").pop()))}
+        />
+      `}
+      <${Field} label="Name" name="name" value=${name} onInput=${(event) => type(event.target.value)} required />
+      ${kind === "iso" && html`<${Check} name="raw" label="Accept a file that is no complete ISO file" />`}
+      ${share !== null && html`
+        <${Progress} permille=${share * 1000} label="Upload" />
+        <p class="note" role="status">
+          ${percent(share)} sent. Keep this page open.
+        </p>
+      `}
+    <//>
+  `;
+}
+
+const Used = ({ volume }) => html`
+  ${volume.machines.map((name, index) => html`
+    ${index > 0 && ", "}
+    <a key=${name} href=${`/ui/vms/${part(name)}`}>
+      ${name}
+    </a>
+  `)}
+  ${volume.template && `template ${volume.template}`}
+  ${!volume.machines.length && !volume.template && "–"}
+`;
+
+const isDeletable = (volume) =>
+  !volume.machines.length && !volume.template && !["deleting", "resizing"].includes(volume.status);
+
+/** A volume that is not complete disappears with its task. */
+function DeleteDialog({ volume, onClose }) {
+  const isComplete = volume.status !== "making";
+  return html`
+    <${Confirmation}
+      action="delete-volume"
+      names=${[volume.name]}
+      onClose=${onClose}
+      onSubmit=${() => request("DELETE", isComplete ? `/volumes/${part(volume.name)}` : `/tasks/${volume.task}`)}>
+      <p>${isComplete ? "Its data stays in the bin for a day, or until the space is needed." : "It is not complete. This stops its task, and deletes what is there."}</p>
+    <//>
+  `;
+}
+
+/**
+ * Makes a disk from each disk image in an uploaded file. The file stays until somebody deletes it. `made`: the images that an earlier attempt
+ * has used.
+ */
+async function makeDisks({ file, made }, name, isRaw) {
+  // The server explains why a file without any disk image is refused.
+  const images = file.contents.members.length ? file.contents.members : [{}];
+  for (const [index, image] of images.entries()) {
+    if (made.has(index)) continue;
+    const own = index ? `${name}-${index + 1}` : name;
+    const format = isRaw && image.unrecognised ? "raw" : undefined;
+    await request("POST", "/volumes", { body: { name: own, importFrom: file.name, member: image.name, format } });
+    made.add(index);
+  }
+}
+
+/** Uploaded disk images and OVA files, from which people make disks and templates. */
+function Packages({ view, canAct, run }) {
+  const [dialog, open] = useState(null);
+  const files = view.list("volumes").filter((volume) => volume.kind === "package");
+  if (!files.length) return null;
+  return html`
+    <h3>Uploaded disk images</h3>
+    <p class="note">Make a disk or a template from them. Afterwards you can delete them.</p>
+    <ul class="devices">
+      ${files.map((file) => html`
+        <li key=${file.id}>
+          <${Icon} name="upload" />
+          <div>
+            <b>${file.name}</b>
+            <span>${file.contents ? count(file.contents.members.length, "disk image") : "Being inspected"}</span>
+          </div>
+          <${Status} status=${storageStatus(file.status)} note=${file.cause} />
+          ${canAct && file.status === "ready" && html`
+            <${Button} kind="small" onClick=${() => run("POST", "/templates", { name: file.name, fromPackage: file.name })}>
+              Make a template
+            <//>
+            <${Button} kind="small" onClick=${() => open({ file, made: new Set() })}>
+              Make a disk
+            <//>
+          `}
+          ${canAct && isDeletable(file) && html`
+            <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => open({ file })} />
+          `}
+        </li>
+      `)}
+    </ul>
+    ${dialog?.made && html`
+      <${FormDialog}
+        title=${`Make a disk from ${dialog.file.name}`}
+        action="Create"
+        onClose=${() => open(null)}
+        onSubmit=${(form) => makeDisks(dialog, form.get("name"), form.has("raw"))}>
+        <${Field} label="Name" name="name" value=${`${dialog.file.name}-disk`} required data-focus />
+        ${dialog.file.contents.members.some((image) => image.unrecognised) && html`
+          <${Check} name="raw" label="Use it as raw data" help="It has no known and complete partition table or file system." />
+        `}
+      <//>
+    `}
+    ${dialog && !dialog.made && html`
+      <${DeleteDialog} volume=${view.volumes.get(dialog.file.id) ?? dialog.file} onClose=${() => open(null)} />
+    `}
+  `;
+}
+
+function Volumes({ view, kind, canAct, canApprove, run }) {
+  const [dialog, open] = useState(null);
+  const volumes = view
+    .list("volumes")
+    .filter((volume) => (kind === "disk" ? volume.kind.includes("disk") : volume.kind === kind));
+  const menu = (volume) => [
+    canApprove &&
+      kind !== "disk" &&
+      !volume.approved && [
+        "Approve for everybody",
+        "done",
+        () => run("PATCH", `/volumes/${part(volume.name)}`, { approved: true }),
+      ],
+    kind === "disk" && ["Make it larger", "edit", () => open({ volume, isGrowing: true })],
+    ["Rename, or give to a group", "edit", () => open({ volume, isChanging: true })],
+    isDeletable(volume) && menuItem("delete-volume", () => open({ volume, isDeleting: true })),
+  ];
+  const title = kind === "iso" ? "ISO files" : "Disks";
+  return html`
+    <${Card}
+      title=${title}
+      actions=${
+        canAct &&
+        (kind === "iso" ? html`
+          <${Button} kind="small" icon="upload" onClick=${() => open({ isUpload: true })}>
+            Upload
+          <//>
+        ` : html`
+          <span>
+            <${Button} kind="small" icon="upload" onClick=${() => open({ isUpload: true })}>
+              Upload
+            <//>${" "}
+            <${Button} kind="small" icon="plus" onClick=${() => open({})}>
+              New disk
+            <//>
+          </span>
+        `)
+      }>
+      ${volumes.length ? html`
+        <table class="plain">
+          <thead>
+            <tr>
+              <th>Name</th>
+              <th>Status</th>
+              <th class="number">Size</th>
+              <th>Used by</th>
+              <th>Repository</th>
+              <th>
+                <span class="hidden">Actions</span>
+              </th>
+            </tr>
+          </thead>
+          <tbody>
+            ${volumes.map((volume) => html`
+              <tr key=${volume.id}>
+                <td>
+                  <b>${volume.name}</b>
+                </td>
+                <td>
+                  <${Status} status=${storageStatus(volume.status)} note=${volume.cause} />
+                  ${kind === "iso" && !volume.approved && html`<span class="badge">not approved</span>`}
+                </td>
+                <td class="number">${volume.sizeMiB ? size(volume.sizeMiB) : "–"}</td>
+                <td>
+                  <${Used} volume=${volume} />
+                </td>
+                <td>${volume.repository}</td>
+                <td>${canAct && html`<${Menu} label=${`Actions for ${volume.name}`} items=${menu(volume)} />`}</td>
+              </tr>
+            `)}
+          </tbody>
+        </table>
+      ` : html`
+        <${Empty} icon="storage" title=${`No ${title}`}>
+          ${kind === "iso" ? "Upload one, then install a machine from it." : "New machines get their disks by themselves."}
+        <//>
+      `}
+      ${kind === "disk" && html`<${Packages} view=${view} canAct=${canAct} run=${run} />`}
+      ${dialog?.isUpload && html`<${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => open(null)} />`}
+      ${dialog?.isDeleting && html`
+        <${DeleteDialog} volume=${view.volumes.get(dialog.volume.id) ?? dialog.volume} onClose=${() => open(null)} />
+      `}
+      ${dialog?.isChanging && html`
+        <${FormDialog}
+          title=${`Change ${dialog.volume.name}`}
+          action="Save"
+          onClose=${() => open(null)}
+          onSubmit=${(form) =>
+            request("PATCH", `/volumes/${part(dialog.volume.name)}`, {
+              body: { name: form.get("name"), group: form.get("group") || undefined },
+            })
+          }>
+          <${Field} label="Name" name="name" value=${dialog.volume.name} required data-focus help="Its file keeps its path." />
+          <${Field} label="Group" name="group" value=${dialog.volume.group ?? ""} required=${Boolean(dialog.volume.group)} />
+        <//>
+      `}
+      ${dialog?.isGrowing && html`<${LargerDialog} volume=${dialog.volume} onClose=${() => open(null)} />`}
+      ${dialog && !dialog.isUpload && !dialog.volume && html`
+        <${FormDialog}
+          title="New disk"
+          action="Create"
+          onClose=${() => open(null)}
+          onSubmit=${(form) =>
+            request("POST", "/volumes", { body: { name: form.get("name"), sizeMiB: Number(form.get("size")) } })
+          }>
+          <${Field} label="Name" name="name" required data-focus />
+          <${SizeField} label="Size" name="size" unit="g" value=${20480} required />
+        <//>
+      `}
+    <//>
+  `;
+}
+const Disks = (properties) => html`<${Volumes} kind="disk" ...${properties} />`;
+const Images = (properties) => html`<${Volumes} kind="iso" ...${properties} />`;
+
+function Templates({ view, canAct, canApprove, run }) {
+  const [dialog, open] = useState(null);
+  const templates = view.list("templates");
+  const remove = ({ name }) => {
+    const disks = view.list("volumes").filter((volume) => volume.template === name);
+    const details = html`<${Names} names=${disks.map((disk) => `${disk.name} (${size(disk.sizeMiB)})`)} />`;
+    attempt("delete-template", [name], () => request("DELETE", `/templates/${part(name)}`), { details });
+  };
+  return html`
+    <${Card}
+      title="Templates"
+      actions=${
+        canAct && html`
+          <span>
+            <${Button} kind="small" icon="upload" onClick=${() => open("upload")}>
+              Upload
+            <//>${" "}
+            <${Button} kind="small" icon="plus" onClick=${() => open("machine")}>
+              From a machine
+            <//>
+          </span>
+        `
+      }>
+      ${templates.length ? html`
+        <ul class="devices">
+          ${templates.map((template) => html`
+            <li key=${template.id}>
+              <${Icon} name="machines" />
+              <div>
+                <b>${template.name}</b>
+                <span>${template.description || `${size(template.memoryMiB)} of memory, ${count(template.disks.length, "disk")}`}</span>
+              </div>
+              <${Status} status=${storageStatus(template.status)} note=${template.cause} />
+              ${canAct && html`
+                <${Menu}
+                  label=${`Actions for ${template.name}`}
+                  items=${[
+                    template.status === "ready" && ["New machine", "plus", () => go(`/ui/vms/new?template=${part(template.name)}`)],
+                    canApprove &&
+                      !template.approved && [
+                        "Approve for everybody",
+                        "done",
+                        () => run("PATCH", `/templates/${part(template.name)}`, { approved: true }),
+                      ],
+                    menuItem("delete-template", () => remove(template)),
+                  ]}
+                />
+              `}
+            </li>
+          `)}
+        </ul>
+      ` : html`
+        <${Empty} icon="machines" title="No templates">
+          Upload a disk image, or make one from a machine.
+        <//>
+      `}
+      <${Packages} view=${view} canAct=${canAct} run=${run} />
+      ${dialog === "upload" && html`<${UploadDialog} kind="package" mayFetch=${canApprove} onClose=${() => open(null)} />`}
+      ${dialog === "machine" && html`<${TemplateDialog} machines=${view.list("machines")} onClose=${() => open(null)} />`}
+    <//>
+  `;
+}
+
+function Repositories({ view, canApprove }) {
+  const [isAdding, add] = useState(false);
+  const repositories = view.list("repositories");
+  return html`
+    <${Card}
+      title="Repositories"
+      actions=${
+        canApprove && html`
+          <${Button} kind="small" icon="plus" onClick=${() => add(true)}>
+            Add
+          <//>
+        `
+      }>
+      ${repositories.length ? html`
+        <ul class="devices">
+          ${repositories.map((repository) => {
+            const used = repository.capacityMiB ? 1 - repository.freeMiB / repository.capacityMiB : 0;
+            return html`
+              <li key=${repository.id}>
+                <${Icon} name="storage" />
+                <div>
+                  <b>${repository.name}</b>
+                  <span>
+                    ${repository.location}, on ${repository.servers.join(", ") || "no server"}
+                  </span>
+                  ${repository.allocatedMiB !== undefined && html`
+                    <span>
+                      ${size(repository.allocatedMiB)} allocated: ${percent(repository.allocatedMiB / repository.capacityMiB)} of at most${" "}
+                      ${repository.overcommitPercent} %
+                    </span>
+                  `}
+                </div>
+                <span class="load">
+                  <span class="share">
+                    <span style=${{ width: `${100 * used}%` }}></span>
+                  </span>
+                  <span>${percent(used)}</span>
+                  <small>${size(repository.freeMiB)} of ${size(repository.capacityMiB)} free</small>
+                </span>
+                ${canApprove && html`<${RepositoryMenu} repository=${repository} />`}
+              </li>
+            `;
+          })}
+        </ul>
+      ` : html`
+        <${Empty} icon="storage" title="No repositories">
+          A repository is a folder or a volume group with the disks of machines.
+        <//>
+      `}
+      ${isAdding && html`
+        <${FormDialog}
+          title="Add a repository"
+          action="Add"
+          onClose=${() => add(false)}
+          onSubmit=${(form) =>
+            request("POST", "/repositories", {
+              body: { name: form.get("name"), [form.get("kind")]: form.get("place"), takeOver: form.has("takeOver") },
+            })
+          }>
+          <${Field} label="Name" name="name" required data-focus />
+          <${Field}
+            label="Kind"
+            name="kind"
+            options=${[
+              ["path", "A folder"],
+              ["thinPool", "An LVM thin pool"],
+            ]}
+          />
+          <${Field} label="Place on the servers" name="place" placeholder="/OVS" required />
+          <${Check} name="takeOver" label="Take it over from another pool" help="The machines of that pool must not run any more." />
+        <//>
+      `}
+    <//>
+  `;
+}
+
+export function StorageScreen() {
+  const view = usePool();
+  const session = useSession();
+  const [problem, fail] = useState(null);
+  if (!session.features.includes("storage"))
+    return html`
+      <${Heading} title="Storage" />
+      <${Empty} icon="storage" title="This server has no storage yet">
+        Update its agent.
+      <//>
+    `;
+  if (view.lacks("templates"))
+    return html`
+      <${Heading} title="Storage" />
+      <div class="skeleton"></div>
+    `;
+  const run = (method, path, body) => request(method, path, { body }).then(() => fail(null), fail);
+  const rights = {
+    canAct: mayAct(session, "user") && !view.blockedReason,
+    canApprove: mayAct(session, "manager") && !view.blockedReason,
+  };
+  return html`
+    <${Heading} title="Storage" note=${view.isComplete && count(view.volumes.size, "file")} />
+    <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
+    <${Tabs}
+      label="Storage"
+      tabs=${{
+        templates: ["Templates", Templates],
+        images: ["ISO files", Images],
+        disks: ["Disks", Disks],
+        repositories: ["Repositories", Repositories],
+      }}
+      view=${view}
+      run=${run}
+      ...${rights}
+    />
+  `;
+}

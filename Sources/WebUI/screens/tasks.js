@@ -1,0 +1,137 @@
+// What runs now, and what has ended.
+import { html } from "../base/preact.js";
+import { part, request } from "../base/api.js";
+import { usePool } from "../base/pool.js";
+import { readRoute, setQuery } from "../base/route.js";
+import { mayAct, useSession } from "../base/session.js";
+import { count, digits, duration, taskStatus, taskWord } from "../base/words.js";
+import { Button, Empty, Heading, Progress, Time } from "../components/basics.js";
+import { attempt } from "../components/confirmation.js";
+import { Status } from "../components/icon.js";
+import { Rows } from "../components/rows.js";
+
+const isOpen = (task) => task.status === "running" || task.status === "waiting";
+const FILTERS = {
+  open: ["Running", isOpen],
+  failed: ["Failed", (task) => task.status === "failed"],
+  done: ["Done", (task) => task.status === "done"],
+};
+/** The pool can stop these at any time. Others only wait, or run to their end. */
+const CANCELLABLE = new Set([
+  "start",
+  "migrate",
+  "prepare-repository",
+  "create-volume",
+  "resize-volume",
+  "create-disks",
+  "create-template",
+]);
+const TABS = { disk: "disks", iso: "images", package: "templates" };
+
+/** The page with the object of a task. Nothing if the object does not exist any more. */
+function pageOf(task, view) {
+  if (task.kind.endsWith("-repository") || task.kind === "empty-bin") return "/ui/storage?tab=repositories";
+  if (task.kind.endsWith("-template")) return "/ui/storage";
+  if (task.kind.endsWith("-volume")) {
+    const volume = view.named("volumes", task.target);
+    return volume && `/ui/storage?tab=${TABS[volume.kind] ?? "disks"}`;
+  }
+  return view.named("machines", task.target) && `/ui/vms/${part(task.target)}`;
+}
+
+export function TasksScreen() {
+  const view = usePool();
+  const session = useSession();
+  const chosen = readRoute().query.get("status") ?? "";
+  const tasks = view.once("tasks by age", () =>
+    [...view.tasks.values()].sort((a, b) => isOpen(b) - isOpen(a) || b.id - a.id),
+  );
+  const shown = FILTERS[chosen] ? tasks.filter(FILTERS[chosen][1]) : tasks;
+  const cancel = (task) =>
+    attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${task.id}`));
+  const columns = [
+    {
+      id: "name",
+      title: "Task",
+      draw: (task, tabindex) => {
+        const words = `${taskWord(task.kind)} ${task.target}`;
+        const page = pageOf(task, view);
+        return page ? html`
+          <a href=${page} tabindex=${tabindex}>
+            ${words}
+          </a>
+        ` : html`
+          <span>${words}</span>
+        `;
+      },
+    },
+    { id: "status", title: "Status", draw: (task) => html`<${Status} status=${taskStatus(task.status)} />` },
+    {
+      id: "cause",
+      title: "Result",
+      draw: (task) =>
+        isOpen(task) && task.progress ? html`
+          <span class="phase">
+            ${task.progress.phase}
+            <${Progress} permille=${task.progress.permille} label=${`${task.kind} ${task.target}`} />
+          </span>
+        ` : html`
+          <span title=${task.cause}>${task.cause ?? ""}</span>
+        `,
+    },
+    { id: "who", title: "By", draw: (task) => task.principal.replace(/^operator /, "") },
+    {
+      id: "time",
+      title: "Started",
+      draw: (task) => html`
+        <span>
+          <${Time} at=${task.startedAt} />${" "}
+          ${task.endedAt && html`<small>${duration(new Date(task.endedAt) - new Date(task.startedAt))}</small>`}
+        </span>
+      `,
+    },
+    {
+      id: "action",
+      title: html`<span class="hidden">Action</span>`,
+      kind: "action",
+      draw: (task) =>
+        mayAct(session, "user") &&
+        !view.blockedReason &&
+        isOpen(task) &&
+        (task.status === "waiting" || CANCELLABLE.has(task.kind)) ? html`
+          <${Button} kind="small ghost" onClick=${() => cancel(task)}>
+            Cancel
+          <//>
+        ` : (
+          ""
+        ),
+    },
+  ];
+  const running = tasks.filter(isOpen).length;
+  return html`
+    <${Heading} title="Tasks" note=${running ? `${count(running, "task")} running` : view.isComplete && "Nothing is running"} />
+    <div class="filters">
+      <div class="chips" role="group" aria-label="Status">
+        <button type="button" aria-pressed=${!chosen} onClick=${() => setQuery({ status: "" })}>
+          All <b>${digits(tasks.length)}</b>
+        </button>
+        ${Object.entries(FILTERS).map(([id, [word, test]]) => html`
+          <button
+            key=${id}
+            type="button"
+            aria-pressed=${chosen === id}
+            onClick=${() => setQuery({ status: chosen === id ? "" : id })}>
+            ${word} <b>${digits(tasks.filter(test).length)}</b>
+          </button>
+        `)}
+      </div>
+    </div>
+    ${shown.length ? html`
+      <${Rows} label="Tasks" layout="task-rows" items=${shown} columns=${columns} keyOf=${(task) => task.id} />
+    ` : (
+      view.isComplete && !view.lacks("tasks") && html`
+        <${Empty} icon="tasks" title="No tasks">Starts, stops and migrations appear here.<//>
+      `
+    )}
+  `;
+}
