@@ -156,7 +156,7 @@ struct FilterTests {
             PlacementPlanner.decide(
                 PlacementQuestion(
                     requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4,
-                    savedState: image,
+                    savedState: savedState,
                     move: move))
         }
         let (alpha, name) = (ServerID(1), servers[0].name)
