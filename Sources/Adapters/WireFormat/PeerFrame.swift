@@ -76,7 +76,6 @@ package enum PeerFrameCoding {
                 "This server cannot forward the message, because the message comes from a newer version of ovm. Update ovm on this server.")
         default: break
         }
-        if let bytes = frame.tagWriteBytes { return bytes }
         do {
             return try WirePeerFrame(frame).serializedBytes()
         } catch {
@@ -89,12 +88,6 @@ package enum PeerFrameCoding {
     ///
     /// - Throws: `WireError` if the bytes are not one complete frame within its limits.
     package static func decode(_ bytes: [UInt8]) throws(WireError) -> PeerFrame {
-        if let frame = PeerFrame(tagWriteBytes: bytes) { return frame }
-        return try decode(messageBytes: bytes)
-    }
-
-    /// Decodes a frame with the generated code.
-    static func decode(messageBytes bytes: [UInt8]) throws(WireError) -> PeerFrame {
         let wire: WirePeerFrame
         do {
             wire = try WirePeerFrame(serializedBytes: bytes, options: decodingOptions)

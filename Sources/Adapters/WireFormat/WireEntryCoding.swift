@@ -7,7 +7,7 @@ import SwiftProtobuf
 package struct WireEntryCoding: EntryCoding {
     package init() {}
 
-    package func encode(_ entry: RaftEntry) -> [UInt8] { entry.tagWriteBytes ?? serialized(WireEntry(entry)) }
+    package func encode(_ entry: RaftEntry) -> [UInt8] { serialized(WireEntry(entry)) }
 
     package func decode(_ bytes: [UInt8]) throws(EntryCodingError) -> RaftEntry {
         do throws(WireError) {
@@ -41,11 +41,6 @@ package struct WireEntryCoding: EntryCoding {
 extension RaftEntry {
     /// Decodes an entry, and keeps its bytes for the disk and for other servers.
     init(wireBytes bytes: [UInt8]) throws(WireError) {
-        if let entry = RaftEntry(tagWriteBytes: bytes) { self = entry } else { self = try RaftEntry(messageBytes: bytes) }
-    }
-
-    /// Decodes an entry of any kind with the generated code.
-    init(messageBytes bytes: [UInt8]) throws(WireError) {
         let wire: WireEntry
         do {
             wire = try WireEntry(serializedBytes: bytes, options: PeerFrameCoding.decodingOptions)
