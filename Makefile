@@ -64,7 +64,7 @@ test: deps pages-if-possible lint ## Everything that a change must pass: lint, a
 	  else echo "All tests have passed. No part was left out."; fi
 
 test-alerts: ## Test the alerts for Prometheus, if promtool is installed (Debian package prometheus)
-	@if command -v promtool >/dev/null; then promtool test rules Deploy/prometheus/ovm-alerts-test.yml; \
+	@if command -v promtool >/dev/null; then promtool test rules Tests/Prometheus/ovm-alerts-test.yml; \
 	  else mkdir -p .build; echo "The alerts for Prometheus: promtool is not installed." | tee -a $(OVM_NOT_TESTED); fi
 
 test-unit: package ## Test the package under real systemd, in a container with a simulated Xen (as root; RELEASES=12)
@@ -72,7 +72,7 @@ test-unit: package ## Test the package under real systemd, in a container with a
 	  Deploy/install-packages.sh servers; \
 	  for release in $(RELEASES); do Tests/Server/test-unit.py $(PACKAGES)/debian$$release $$release; done
 
-test-server: package ## Install the package on emulated Debian 12 and 13 servers, and follow Deploy/README.md (as root, 45 minutes)
+test-server: package ## Install the package on emulated Debian 12 and 13 servers, and follow the documents (as root, 45 minutes)
 	Deploy/install-packages.sh laboratory
 	Deploy/install-packages.sh servers
 	Tests/Server/test-server.py $(PACKAGES) $(PARTS)
@@ -158,8 +158,8 @@ proto: ## Generate the Protocol Buffers code again (needs protobuf-compiler and 
 
 deps-api: ## Install schemathesis (from PyPI) and Glewlwyd (from Debian) into .build, and python3-venv if it is missing (as root)
 	@Deploy/install-packages.sh python
-	@Deploy/install-schemathesis.sh .build/schemathesis
-	@Deploy/install-glewlwyd.sh .build/glewlwyd
+	@Tests/API/install-schemathesis.sh .build/schemathesis
+	@Tests/API/install-glewlwyd.sh .build/glewlwyd
 
 test-api: build deps-api ## Test logins with a real provider, and the query port with schemathesis (SEED=7 EXAMPLES=50)
 	Tests/API/sign-on.py .build/debug/ovm .build/glewlwyd

@@ -34,7 +34,7 @@ common_files() {
   "$program" --generate-completion-script zsh | put usr/share/zsh/vendor-completions/_ovm
   "$program" --generate-completion-script fish | put usr/share/fish/vendor_completions.d/ovm.fish
   # Messages name the documents in /usr/share/doc/ovm.
-  for file in MANUAL.md CHANGELOG.md Deploy/README.md Deploy/prometheus/ovm{,-alerts}.yml; do
+  for file in $(find docs -type f) CHANGELOG.md SECURITY.md Deploy/prometheus/ovm{,-alerts}.yml; do
     put "usr/share/doc/ovm/$file" <"$file"
   done
   put "usr/share/doc/$package/copyright" <Deploy/debian/copyright

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """sign-on.py OVM GLEWLWYD: people log in to a pool with a real provider of OpenID Connect, in a browser and with `ovm login --sso`.
 
-GLEWLWYD is the folder of Deploy/install-glewlwyd.sh. Everything runs on the loopback interface and ends with this script."""
+GLEWLWYD is the folder of install-glewlwyd.sh. Everything runs on the loopback interface and ends with this script."""
 
 import contextlib
 import gzip

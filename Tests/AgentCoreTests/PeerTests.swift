@@ -175,7 +175,7 @@ struct PeerTests {
 
         #expect(early == [])
         #expect(reports().count == 1)
-        #expect(reports().first?.contains("\"A server was down for a long time\" in Deploy/README.md") == true)
+        #expect(reports().first?.contains("\"A server was down for a long time\" in docs/how-to/troubleshooting.md") == true)
     }
 
     @Test("an agent connects to a server whose removal is stored but not committed, while that server has a vote")

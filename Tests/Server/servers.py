@@ -1,4 +1,4 @@
-"""The computers on which the package is tested, the commands of Deploy/README.md, and the steps of a test."""
+"""The computers on which the package is tested, the commands of the documents, and the steps of a test."""
 
 import contextlib
 import json
@@ -68,14 +68,14 @@ def image(*arguments):
 
 
 def page(heading, block=0, on=None, **words):
-    """Returns the commands of a code block below a heading of Deploy/README.md.
+    """Returns the commands of a code block below a heading of the documents.
 
     `words` replace the words in capitals. With `on`, only the lines count whose comment begins with "on" and these words.
     """
-    text = (HERE / "../../Deploy/README.md").read_text()
-    section = re.search(rf"^##+ {re.escape(heading)}\n(.*?)(?=^##+ |\Z)", text, re.M | re.S)
+    text = "".join(file.read_text() for file in sorted((HERE / "../../docs").rglob("*.md")))
+    section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#+  |\Z)", text, re.M | re.S)
     if not section:
-        raise Failure(f"Deploy/README.md has no heading '{heading}'")
+        raise Failure(f"No page in docs has the heading '{heading}'")
     lines = re.findall(r"^```\n(.*?)^```", section[1], re.M | re.S)[block].splitlines()
     commands = "\n".join(line for line in lines if on is None or f"# on {on}" in line)
     for word, value in words.items():

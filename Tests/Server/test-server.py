@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Installs the package on ordinary emulated servers, and follows Deploy/README.md there. Needs root. README.md beside this file has more.
+"""Installs the package on ordinary emulated servers, and follows the documents there. Needs root. README.md beside this file has more.
 
     test-server.py FOLDER [PART...]     FOLDER has debian12 and debian13 with the packages; the parts are 12, 13, cloud and mixed
 """

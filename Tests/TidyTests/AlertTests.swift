@@ -5,7 +5,9 @@ import Testing
 @Suite("The alerts for Prometheus")
 struct AlertTests {
     private static func text(_ name: String) throws -> String {
-        try String(contentsOf: LayeringTests.root.appending(path: "Deploy/prometheus/\(name)"), encoding: .utf8)
+        try String(
+            contentsOf: LayeringTests.root.appending(
+                path: (name.hasSuffix("-test.yml") ? "Tests/Prometheus/" : "Deploy/prometheus/") + name), encoding: .utf8)
     }
 
     /// The metrics that the agent defines.

@@ -59,19 +59,40 @@ struct WordsTests {
         #expect(cited > 80)
     }
 
+    /// The names by which links reach the headings of a document.
+    private static func anchors(_ file: URL) throws -> [String] {
+        try String(contentsOf: file, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("#") }.map { heading in
+            heading.drop { $0 == "#" || $0 == " " }.lowercased().filter { $0.isLetter || $0.isNumber || " -_".contains($0) }.replacing(
+                " ", with: "-")
+        }
+    }
+
     @Test("documents and comments name only files that exist")
     func namesFiles() throws {
         let manager = FileManager.default
-        let documents = try manager.contentsOfDirectory(atPath: Self.root.path).filter { $0.hasSuffix(".md") } + ["Deploy/README.md"]
+        let pages =
+            manager.enumerator(atPath: Self.root.appending(path: "docs").path)?.compactMap { ($0 as? String).map { "docs/\($0)" } } ?? []
+        let documents = try (manager.contentsOfDirectory(atPath: Self.root.path) + pages + ["Deploy/README.md"]).filter {
+            $0.hasSuffix(".md")
+        }
+        let index = try String(contentsOf: Self.root.appending(path: "docs/README.md"), encoding: .utf8)
+        for page in pages where page.hasSuffix(".md") && page != "docs/README.md" {
+            #expect(index.contains("(\(page.dropFirst(5)))"), "\(page)")
+        }
         for document in documents {
-            let text = try String(contentsOf: Self.root.appending(path: document), encoding: .utf8)
-            let folder = Self.root.appending(path: document).deletingLastPathComponent()
-            for link in text.matches(of: #/\]\(([^)#:]+)(?:#[^)]*)?\)/#) {
-                let path = folder.appending(path: String(link.output.1)).path
-                #expect(manager.fileExists(atPath: path), "\(document) links to \(link.output.1)")
+            let file = Self.root.appending(path: document)
+            for link in try String(contentsOf: file, encoding: .utf8).matches(of: #/\]\(([^)#:]*)(?:#([^)]*))?\)/#) {
+                let target = link.output.1.isEmpty ? file : file.deletingLastPathComponent().appending(path: String(link.output.1))
+                #expect(manager.fileExists(atPath: target.path), "\(document) links to \(link.output.1)")
+                if let anchor = link.output.2 {
+                    #expect(try Self.anchors(target).contains(String(anchor)), "\(document): \(link.output.0)")
+                }
             }
         }
         for source in try LayeringTests.sources("Sources") {
+            for name in source.lines.flatMap({ $0.contains("docs/") ? $0.matches(of: #/docs/[a-z-]+/[a-z-]+\.md/#) : [] }) {
+                #expect(documents.contains(String(name.output)), "\(source.path) names \(name.output)")
+            }
             for line in source.lines where line.trimmingCharacters(in: .whitespaces).hasPrefix("//") {
                 for name in line.matches(of: #/[A-Z]{3,}\.md/#) where name.output != "DESIGN.md" && name.output != "README.md" {
                     #expect(manager.fileExists(atPath: Self.root.appending(path: String(name.output)).path), "\(source.path): \(line)")

@@ -76,7 +76,7 @@ package struct RunCounter: Hashable, Sendable {
                 cause: "The file \(file) is damaged, so ovm cannot check whether the data directory was restored from a backup.",
                 advice: """
                     If you are sure that nobody restored the directory, reset the check with `rm -f \(innerFile) \(outerFile)`. If you are \
-                    not sure, follow "Join a server again" in Deploy/README.md (or "Restore a pool", if this is the only server).
+                    not sure, follow "Join a server again" in docs/how-to/disasters.md (or "Restore a pool", if this is the only server).
                     """)
         }
         return number

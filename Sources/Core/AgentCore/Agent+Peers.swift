@@ -90,7 +90,7 @@ extension Agent {
                 """
                 This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check the \
                 network between the servers. If the network works and the other servers have a master (`ovm server ls`), see "A server was \
-                down for a long time" in Deploy/README.md.
+                down for a long time" in docs/how-to/troubleshooting.md.
                 """))
     }
 

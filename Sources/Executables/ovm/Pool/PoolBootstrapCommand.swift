@@ -138,7 +138,7 @@ struct AgentStarter {
         guard !isAsked, unit.isInstalled, directory.path == DataDirectory.standardPath else {
             print("To run the agent: ovm agent run --data \(directory.path)")
             if unit.isInstalled, directory.path != DataDirectory.standardPath {
-                print("To run it as a service, see \"Data in another folder\" in /usr/share/doc/ovm/Deploy/README.md.")
+                print("To run it as a service, see \"Data in another folder\" in /usr/share/doc/ovm/docs/how-to/server-settings.md.")
             }
             return
         }

@@ -77,12 +77,12 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .noBridge:
             """
             Run `/usr/lib/ovm/make-bridge CARD` with the name of the network card, and reboot. See "Make a bridge" in \
-            /usr/share/doc/ovm/Deploy/README.md.
+            /usr/share/doc/ovm/docs/first-steps/install.md.
             """
         case .bridgeDown:
             """
             Run `ifup xenbr0`, with the name of your bridge. The line `auto xenbr0` in /etc/network/interfaces does that at each boot. See \
-            "Make a bridge" in /usr/share/doc/ovm/Deploy/README.md.
+            "Make a bridge" in /usr/share/doc/ovm/docs/first-steps/install.md.
             """
         case .clockNotSynchronised:
             """

@@ -14,7 +14,7 @@ struct VirtualMachineSetCommand: AsyncParsableCommand {
             servers again, use --preferred "".
 
             Changing --preferred does not move local disks. To move a virtual machine with local disks to another server, see "Move a \
-            machine with local disks" in MANUAL.md.
+            machine with local disks" in docs/how-to/machines.md.
 
             `--add-rule spread-web` adds the virtual machine to the rule spread-web (see `ovm rule ls`). To take a virtual machine out \
             of a rule, use --remove-rule. If the rule selects the virtual machine by a tag, remove that tag instead (`ovm vm tag rm`).

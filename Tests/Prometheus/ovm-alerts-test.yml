@@ -1,5 +1,5 @@
 # Tests of ovm-alerts.yml. `make test-alerts` runs them with promtool. Each test lists all alerts that fire.
-rule_files: [ovm-alerts.yml]
+rule_files: [../../Deploy/prometheus/ovm-alerts.yml]
 evaluation_interval: 15s
 
 tests:
