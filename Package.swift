@@ -118,7 +118,7 @@ let adapters: [Target] = [
     module("UsageRecords", layer: "Adapters", mayImport: ["AgentCore", "AgentPorts", "PoolModel"]),
     module(
         "VolumeStorage", layer: "Adapters",
-        mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "DiskImages", "CLinuxFiles"]),
+        mayImport: ["AgentPorts", "PoolModel", "ServerEnvironment", "OpenSSLTransport", "DiskImages", "CLinuxFiles", "SystemBasics"]),
     module(
         "DiskImages", layer: "Adapters",
         mayImport: ["AgentPorts", "PoolModel", "OpenSSLTransport", "ServerEnvironment", "CLinuxFiles", "SystemBasics"]),
@@ -169,13 +169,13 @@ let services: [Target] = [
         "PoolSetup", layer: "Services",
         mayImport: [
             "APIClient", "AgentCore", "AgentPorts", "APIDocuments", "PoolModel", "RaftCore", "ServerEnvironment", "OpenSSLTransport",
-            "NIOCore", "NIOPosix", "NIOHTTP1",
+            "NIOCore", "NIOPosix", "NIOHTTP1", "SystemBasics",
         ]),
     module(
         "ServerDoctor", layer: "Services",
         mayImport: [
             "APIClient", "AgentPorts", "APIDocuments", "PoolModel", "ServerEnvironment", "DiskImages", "VolumeStorage", "CLinuxClock",
-            "Logging", "NIOCore", "NIOPosix", "NIOHTTP1",
+            "Logging", "NIOCore", "NIOPosix", "NIOHTTP1", "SystemBasics",
         ]),
     module(
         "SimulationKit", layer: "Services",
@@ -225,7 +225,7 @@ let testTargets: [Target] = [
     tests(of: "UsageRecords", alsoImport: ["AgentCore", "AgentPorts", "PoolModel"]),
     tests(of: "SystemBasics"),
     tests(of: "WebPages"),
-    tests(of: "VolumeStorage", alsoImport: ["AgentPorts", "DiskImages", "PoolModel", "OpenSSLTransport"]),
+    tests(of: "VolumeStorage", alsoImport: ["AgentPorts", "DiskImages", "PoolModel", "OpenSSLTransport", "SystemBasics"]),
     tests(of: "DiskImages", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(
         of: "XenAdapter",

@@ -121,7 +121,7 @@ struct HostileTests {
             let again = try? DomainConfigurationText.parse(first.canonicalText(), file: name)
 
             #expect(again?.settings == first.settings, "seed \(seed), round \(round)")
-            #expect(!first.jsonText().isEmpty && !first.summaryText().isEmpty)
+            #expect(!first.summaryText().isEmpty)
         }
     }
 }

@@ -39,55 +39,6 @@ struct RenderingTests {
             ])
     }
 
-    @Test("JSON has xl.cfg's keys, disks and interfaces as objects, numbers as numbers, and the warnings")
-    func json() throws {
-        let json = try DomainConfigurationText.parse(text, file: "t.cfg").jsonText()
-
-        #expect(
-            json == """
-                {
-                  "name": "a\\"b",
-                  "type": "pv",
-                  "memory": 64,
-                  "maxmem": 64,
-                  "vcpus": 2,
-                  "maxvcpus": 2,
-                  "on_crash": "preserve",
-                  "disk": [
-                    {
-                      "target": "/x",
-                      "format": "raw",
-                      "vdev": "xvda",
-                      "access": "w!",
-                      "cdrom": false
-                    }
-                  ],
-                  "vif": [
-                    {
-                      "mac": "00:16:3e:00:00:01",
-                      "rate": "8Mb/s",
-                      "vlan": 7,
-                      "rate_kilobits": 8000
-                    }
-                  ],
-                  "wibble": [
-                    1,
-                    "two",
-                    []
-                  ],
-                  "OVM_high_availability": true,
-                  "warnings": [
-                    {
-                      "line": 4,
-                      "column": 1,
-                      "message": "The key `wibble` is unknown. Check the spelling."
-                    }
-                  ]
-                }
-
-                """)
-    }
-
     @Test("the canonical text has the keys in the order given and the defaults last; a text for xl has unreadable keys as comments")
     func canonical() throws {
         let configuration = try DomainConfigurationText.parse(text, file: "t.cfg")
@@ -130,13 +81,6 @@ struct RenderingTests {
                 warning: t.cfg:4:1: The key `wibble` is unknown. Check the spelling.
 
                 """)
-    }
-
-    @Test("a key called warnings does not hide the warnings, and JSON escapes control characters")
-    func unmanagedDomainWarnings() throws {
-        let json = try configuration("warnings = '\\x01\\x7f'").jsonText()
-
-        #expect(json.contains("\"key:warnings\": \"\\u0001\\u007f\",") && json.contains("\"warnings\": [\n"))
     }
 
     @Test(

@@ -1,3 +1,4 @@
+import SystemBasics
 import AgentPorts
 import DiskImages
 import Foundation

@@ -1,3 +1,5 @@
+import SystemBasics
+
 /// systemctl(1) on this server.
 struct Systemctl: Sendable {
     static let standardPath = "/usr/bin/systemctl"
@@ -20,7 +22,7 @@ struct Systemctl: Sendable {
     ///
     /// - Returns: nil after a success.
     func run(_ arguments: [String]) -> Failure? {
-        guard let status = ChildProcess.run(executable: program, arguments: arguments) else { return .notRun(program: program) }
+        guard let status = ProgramStart(path: program, arguments: arguments, group: .own).run() else { return .notRun(program: program) }
         return status == 0 ? nil : .ended(status: status)
     }
 }

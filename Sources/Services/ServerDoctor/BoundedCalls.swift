@@ -1,3 +1,4 @@
+import SystemBasics
 import DiskImages
 import ServerEnvironment
 import Synchronization

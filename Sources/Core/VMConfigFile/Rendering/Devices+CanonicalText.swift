@@ -28,7 +28,7 @@ extension InterfaceConfiguration {
     }
 
     /// The given parameters that have fields.
-    var namedValues: [(key: String, value: SettingValue)] {
+    package var namedValues: [(key: String, value: SettingValue)] {
         let values: [(String, SettingValue?)] = [
             ("mac", mac.map { .text($0.description) }), ("bridge", bridge.map { .text($0) }),
             ("gatewaydev", gatewayDevice.map { .text($0) }), ("type", kind.map { .text($0.rawValue) }),

@@ -65,7 +65,7 @@ extension DomainSettings {
     }
 
     /// The keys with fields of their own, except events, devices and Oracle's keys. `maxmem` and `maxvcpus` are always included.
-    var scalarValues: [(key: String, value: SettingValue)] {
+    package var scalarValues: [(key: String, value: SettingValue)] {
         let texts: [(String, String?)] = [
             ("kernel", kernel), ("ramdisk", ramdisk), ("cmdline", wholeCommandLine), ("root", rootDevice), ("extra", extraArguments),
             ("bootloader", bootloader), ("boot", boot),
@@ -84,7 +84,7 @@ extension DomainSettings {
 
 extension OracleSettings {
     /// The given keys with their values.
-    var keyedValues: [(key: String, value: SettingValue)] {
+    package var keyedValues: [(key: String, value: SettingValue)] {
         let texts: [(String, SettingValue?)] = [
             ("OVM_simple_name", simpleName.map { .text($0) }),
             ("OVM_high_availability", highAvailability.map { .number($0 ? 1 : 0) }),

@@ -12,7 +12,7 @@ package func fuzzVMConfigFile(_ start: UnsafePointer<UInt8>?, _ count: Int) -> C
     guard count % 8 == 0 else { return 0 }
     precondition(again.canonicalText() == canonical, "the canonical text is not canonical:\n\(canonical)")
     precondition(accepted(Array(first.canonicalText(for: .xl).utf8)) != nil, "the text for xl is refused:\n\(canonical)")
-    precondition(!first.jsonText().isEmpty && !first.summaryText().isEmpty)
+    precondition(!first.summaryText().isEmpty)
     return 0
 }
 

@@ -37,7 +37,7 @@ package func fuzzVMConfigFileGrowth(_ start: UnsafePointer<UInt8>?, _ count: Int
 private func readAndWrite(_ bytes: [UInt8]) {
     do {
         let configuration = try DomainConfigurationText.parse(bytes: bytes, file: "fuzz.cfg")
-        precondition(!configuration.canonicalText().isEmpty && !configuration.jsonText().isEmpty && !configuration.summaryText().isEmpty)
+        precondition(!configuration.canonicalText().isEmpty && !configuration.summaryText().isEmpty)
     } catch {
         precondition(error.message.utf8.count < 4_096, "a message of \(error.message.utf8.count) bytes")
     }

@@ -51,22 +51,7 @@ struct TextEditor {
     ///
     /// - Returns: whether the editor ended without an error.
     func edit(_ path: String) -> Bool {
-        let shell = "/bin/sh"
-        var arguments = Self.copies([shell, "-c", "\(command) \"$1\"", "sh", path])
-        var surroundings = Self.copies(environment.map { "\($0.key)=\($0.value)" })
-        defer { (arguments + surroundings).forEach { free($0) } }
-        var child: pid_t = 0
-        guard posix_spawn(&child, shell, nil, nil, &arguments, &surroundings) == 0 else { return false }
-        var status: Int32 = 0
-        while waitpid(child, &status, 0) < 0 { guard errno == EINTR else { return false } }
-        return status == 0
-    }
-
-    /// Copies the words to a null-terminated C array. The caller frees the copies.
-    private static func copies(_ words: [String]) -> [UnsafeMutablePointer<CChar>?] {
-        var copies: [UnsafeMutablePointer<CChar>?] = []
-        for word in words { copies.append(strdup(word)) }
-        copies.append(nil)
-        return copies
+        let variables = environment.map { "\($0.key)=\($0.value)" }
+        return ProgramStart(path: "/bin/sh", arguments: ["-c", "\(command) \"$1\"", "sh", path], environment: variables).run() == 0
     }
 }

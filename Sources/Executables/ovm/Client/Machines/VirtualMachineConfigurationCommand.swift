@@ -47,8 +47,8 @@ struct VirtualMachineConfigurationCommand: AsyncParsableCommand {
                 let read = try DomainConfigurationText.parse(bytes: ConfigurationFile.read(file), file: file)
                 let configuration = read.adding(read.xenWarnings)
                 switch output {
-                case .json: return configuration.jsonText()
-                case .yaml: return try YAMLPrinter.separator + YAMLPrinter.text(ofJSON: Data(configuration.jsonText().utf8))
+                case .json: return try JSONPrinter.text(of: configuration.json)
+                case .yaml: return try YAMLPrinter.separator + YAMLPrinter.text(of: configuration.json)
                 case .name: return configuration.settings.name + "\n"
                 case .table, .wide: return configuration.summaryText()
                 }

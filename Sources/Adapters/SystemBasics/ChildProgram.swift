@@ -1,7 +1,7 @@
 import CLinuxFiles
 import Glibc
 
-/// Runs another program to its end, on the calling thread. The program gets its arguments as a list, so no shell reads them.
+/// Runs another program to its end, on the calling thread. The caller gets its output, and can stop it.
 package struct ChildProgram {
     package struct End: Hashable {
         /// The exit status, or 128 and the number of the signal that ended the program.
@@ -43,16 +43,19 @@ package struct ChildProgram {
         // Both ends of the first pipe are open here, so writing neither blocks nor causes a signal.
         guard ovm_pipe(&source) == 0, ovm_pipe(&output) == 0, ovm_pipe(&errors) == 0, write(source[1], input, input.count) == input.count
         else { return .failure(SystemFailure(code: errno)) }
-        var process: pid_t = 0
-        let code = start(input: source[0], output: output[1], errors: errors[1], &process)
-        guard code == 0 else { return .failure(SystemFailure(code: code)) }
+        let streams = ProgramStart.Streams.descriptors(input: source[0], output: output[1], errors: errors[1])
+        let process: pid_t
+        switch ProgramStart(path: path, arguments: arguments, environment: Self.environment, streams: streams).start() {
+        case .success(let started): process = started
+        case .failure(let failure): return .failure(failure)
+        }
         for descriptor in source + [output[1], errors[1]] { close(descriptor) }
         (source, output[1], errors[1]) = ([-1, -1], -1, -1)
         do throws(Stop) {
             let text = try read(output[0], errors[0], check, onOutput)
             // A hostile program may go on without its outputs.
             while true {
-                if let status = Self.status(of: process, WNOHANG) {
+                if let status = ProgramStart.status(of: process, WNOHANG) {
                     return .success(End(status: status, errors: String(decoding: text, as: UTF8.self)))
                 }
                 try check()
@@ -60,35 +63,9 @@ package struct ChildProgram {
             }
         } catch {
             kill(process, SIGKILL)
-            _ = Self.status(of: process, 0)
+            _ = ProgramStart.status(of: process, 0)
             throw error
         }
-    }
-
-    private func start(input: Int32, output: Int32, errors: Int32, _ process: inout pid_t) -> Int32 {
-        var attributes = posix_spawnattr_t()
-        var actions = posix_spawn_file_actions_t()
-        posix_spawnattr_init(&attributes)
-        posix_spawn_file_actions_init(&actions)
-        defer {
-            posix_spawnattr_destroy(&attributes)
-            posix_spawn_file_actions_destroy(&actions)
-        }
-        // The agent ignores some signals. The program gets the usual ones.
-        var signals = sigset_t()
-        sigemptyset(&signals)
-        posix_spawnattr_setsigmask(&attributes, &signals)
-        sigfillset(&signals)
-        posix_spawnattr_setsigdefault(&attributes, &signals)
-        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
-        posix_spawn_file_actions_adddup2(&actions, input, 0)
-        posix_spawn_file_actions_adddup2(&actions, output, 1)
-        posix_spawn_file_actions_adddup2(&actions, errors, 2)
-        _ = ovm_keep_files_from_child(&actions)
-        var words = Self.copies([path] + arguments)
-        var surroundings = Self.copies(Self.environment)
-        defer { (words + surroundings).forEach { free($0) } }
-        return posix_spawn(&process, path, &actions, &attributes, &words, &surroundings)
     }
 
     /// Reads until the program has closed its outputs. Returns the last part of the error output.
@@ -116,21 +93,4 @@ package struct ChildProgram {
         return errors
     }
 
-    /// Returns the exit status. Nil if the program still runs.
-    private static func status(of process: pid_t, _ options: Int32) -> Int32? {
-        var status: Int32 = 0
-        var result = waitpid(process, &status, options)
-        while result < 0, errno == EINTR { result = waitpid(process, &status, options) }
-        guard result != 0 else { return nil }
-        // The macros of waitpid(2): the low seven bits are the signal, the next byte is the exit status.
-        return status & 0x7F == 0 ? status >> 8 & 0xFF : 128 + status & 0x7F
-    }
-
-    /// Copies the words to a null-terminated C array. The caller frees the copies.
-    private static func copies(_ words: [String]) -> [UnsafeMutablePointer<CChar>?] { words.map { strdup($0) } + [nil] }
-}
-
-/// A refused system call, with the value of `errno`.
-package struct SystemFailure: Error, Hashable {
-    package let code: Int32
 }
