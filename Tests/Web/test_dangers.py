@@ -168,3 +168,39 @@ def test_without_a_master_the_page_promises_nothing_about_machines(tab, pool, ha
     banner = page.locator(".difficulty")
     expect(banner).to_contain_text("may have changed", timeout=15000)
     screen.check(isProvoked=True)
+
+
+def test_detach_removes_the_disk_that_it_names_beside_one_that_is_commented_out(tab, pool):
+    text = """name = "note01"
+memory = 64
+disk = [
+    '/OVS/note01.img,raw,xvda,w',
+    # '/OVS/note01-old.img,raw,xvdb,w',
+    '/OVS/note01-data.img,raw,xvdb,w',
+    ',raw,xvdc,cdrom',
+]
+vif = [
+    # 'bridge=old0',
+    'bridge=xenbr0',
+]
+"""
+    pool.run("vm", "create", "--file", "-", text=text)
+    screen = tab()
+    page = screen.open("vms/note01")
+    devices = page.locator(".devices li b")
+    expect(devices).to_have_text(["xvda", "xvdb", "xvdc", "xenbr0"])
+    expect(page.get_by_text("note01-old.img")).to_have_count(0)
+    expect(page.get_by_role("button", name="Insert")).to_be_visible()
+
+    page.get_by_role("button", name="Detach xvdb").click()
+    expect(page.get_by_role("dialog")).to_contain_text("/OVS/note01-data.img")
+    page.get_by_role("dialog").get_by_role("button", name="Detach").click()
+    expect(devices).to_have_text(["xvda", "xvdc", "xenbr0"])
+    page.get_by_role("button", name="Detach interface 1").click()
+    page.get_by_role("dialog").get_by_role("button", name="Detach").click()
+    expect(devices).to_have_text(["xvda", "xvdc"])
+
+    saved = pool.run("vm", "show", "note01", "--config")
+    assert "note01.img" in saved and "note01-data.img" not in saved and "xenbr0" not in saved
+    pool.run("vm", "delete", "note01", "--yes")
+    screen.check()

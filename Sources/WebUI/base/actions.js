@@ -5,18 +5,13 @@ import { Problem, part, request } from "./api.js";
 import { ACTIONS } from "./dangers.js";
 import { now } from "./pool.js";
 
-/** Locked machines can start, but nothing may stop them. */
-const ALLOWED_WHEN_LOCKED = new Set(["start", "resume", "unpause", "migrate"]);
-export function allows(machine, action) {
-  if (action === "reset-status" && machine.status !== "Error") return false;
-  return machine.operations.includes(ACTIONS[action].needs) && (!machine.locked || ALLOWED_WHEN_LOCKED.has(action));
-}
+export const allows = (machine, action) => machine.operations.includes(ACTIONS[action].needs);
 
 /** The number of machines that allow each action, as `[action, number]`. Many machines allow the same, so each kind is tested once. */
 export function countAllowed(machines, actions) {
   const kinds = new Map();
   for (const machine of machines) {
-    const kind = `${machine.status} ${machine.locked} ${machine.operations}`;
+    const kind = String(machine.operations);
     const known = kinds.get(kind);
     if (known) known.number += 1;
     else kinds.set(kind, { machine, number: 1 });

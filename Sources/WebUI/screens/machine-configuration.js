@@ -68,7 +68,7 @@ function SizeDialog({ machine, onClose }) {
 function Text({ machine, detail, canAct }) {
   const [text, edit] = useState(null);
   const [problem, fail] = useState(null);
-  const canEdit = canAct && machine.status === "PoweredOff" && !machine.locked;
+  const canEdit = canAct && machine.status === "PoweredOff" && machine.operations.includes("change-devices");
   const present = detail && { text: detail.configuration, version: detail.configurationVersion };
   const isChanged = text && text.text !== text.former;
   const isOld = isChanged && present && present.version !== text.version && present.text !== text.text;
@@ -164,8 +164,7 @@ export function Configuration({ machine, detail, canAct }) {
       <${Card}
         title="Size"
         actions=${
-          canAct &&
-          !machine.locked && html`
+          canAct && machine.operations.includes("resize") && html`
             <${Button} kind="small" onClick=${() => resize(true)}>
               Change
             <//>

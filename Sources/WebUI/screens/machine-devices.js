@@ -3,7 +3,6 @@ import { html, useState } from "../base/preact.js";
 import { ask, change, changeAtOnce } from "../base/actions.js";
 import { Problem, get, part, request } from "../base/api.js";
 import { useSession } from "../base/session.js";
-import { readDisks, readInterfaces } from "../base/vm-config.js";
 import { size } from "../base/words.js";
 import { Button, Card, IconButton, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
@@ -246,14 +245,12 @@ export function Devices({ machine, detail, view, canAct }) {
   const [attaching, attach] = useState(null);
   const [leaving, detach] = useState(null);
   const [growing, grow] = useState(null);
-  const canChange = canAct && machine.operations.includes("change-devices") && !machine.locked;
+  const canChange = canAct && machine.operations.includes("change-devices");
   const eject = (drive) =>
     attempt("eject", [drive], () => changeAtOnce(machine, "Eject", "DELETE", `/cds/${part(drive)}`), { isOwnPage: true });
-  const text = detail?.configuration;
-  const disks = text === undefined ? machine.requirements.diskPaths.map((target) => ({ target })) : readDisks(text);
-  const interfaces = text === undefined ? machine.requirements.interfaces : readInterfaces(text);
-  // After a change, the positions are wrong until the page has read the vm.cfg again.
-  const isTextNew = interfaces.length === machine.requirements.interfaces.length;
+  // Only the whole document names the devices. Without it, the page shows what the machine needs, and can detach nothing.
+  const disks = detail?.disks ?? machine.requirements.diskPaths.map((path) => ({ path }));
+  const interfaces = detail?.interfaces ?? machine.requirements.interfaces;
   return html`
     <div class="columns">
       <${Card}
@@ -266,27 +263,27 @@ export function Devices({ machine, detail, view, canAct }) {
           `
         }>
         <ul class="devices">
-          ${disks.map((disk) => ({ ...disk, volume: view.volumeAt(disk.target) })).map((disk) => html`
+          ${disks.map((disk) => ({ ...disk, volume: view.volumeAt(disk.path) })).map((disk) => html`
             <${Device}
-              key=${disk.device ?? disk.target}
+              key=${disk.device ?? disk.path}
               icon="storage"
               name=${disk.device ?? "Disk"}
-              about=${disk.volume ? `${disk.volume.name}, ${size(disk.volume.sizeMiB)}` : disk.target || "No medium"}>
-              ${disk.isCD && html`<span class="badge">CD</span>`}
-              ${disk.isReadOnly && !disk.isCD && html`<span class="badge">read-only</span>`}
-              ${canChange && disk.device && disk.isCD && html`
+              about=${disk.volume ? `${disk.volume.name}, ${size(disk.volume.sizeMiB)}` : disk.path || "No medium"}>
+              ${disk.isCDROM && html`<span class="badge">CD</span>`}
+              ${disk.isReadOnly && !disk.isCDROM && html`<span class="badge">read-only</span>`}
+              ${canChange && disk.device && disk.isCDROM && html`
                 <${Button}
                   kind="small"
-                  onClick=${() => (disk.target ? eject(disk.device) : attach(disk.device))}>
-                  ${disk.target ? "Eject" : "Insert"}
+                  onClick=${() => (disk.path ? eject(disk.device) : attach(disk.device))}>
+                  ${disk.path ? "Eject" : "Insert"}
                 <//>
               `}
-              ${canAct && disk.volume?.kind === "disk" && !machine.locked && html`
+              ${canAct && disk.volume?.kind === "disk" && html`
                 <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => grow(disk.volume)}>
                   Make it larger
                 <//>
               `}
-              ${canChange && disk.device && !disk.isCD && html`
+              ${canChange && disk.device && !disk.isCDROM && html`
                 <${IconButton}
                   icon="close"
                   label=${`Detach ${disk.device}`}
@@ -294,7 +291,7 @@ export function Devices({ machine, detail, view, canAct }) {
                     detach({
                       name: disk.device,
                       place: `disks/${part(disk.device)}`,
-                      about: `${disk.volume ? `The disk ${disk.volume.name}` : `The file ${disk.target}`} stays in the storage.`,
+                      about: `${disk.volume ? `The disk ${disk.volume.name}` : `The file ${disk.path}`} stays in the storage.`,
                     })
                   }
                 />
@@ -318,18 +315,17 @@ export function Devices({ machine, detail, view, canAct }) {
             <${Device}
               key=${position}
               icon="migrate"
-              name=${entry.bridge ?? machine.requirements.interfaces[position]?.bridge ?? "Interface"}
-              about=${entry.mac ?? "The pool chooses the address"}>
-              ${canChange && (entry.mac || isTextNew) && html`
+              name=${entry.bridge}
+              about=${entry.mac}>
+              ${canChange && entry.mac && html`
                 <${IconButton}
                   icon="close"
                   label=${`Detach interface ${position + 1}`}
                   onClick=${() =>
                     detach({
                       name: `interface ${position + 1}`,
-                      place: `interfaces/${part(entry.mac ?? String(position))}`,
-                      about: `It is connected to ${entry.bridge ?? "the default bridge"}.`,
-                      text,
+                      place: `interfaces/${part(entry.mac)}`,
+                      about: `It is connected to ${entry.bridge}.`,
                     })
                   }
                 />
@@ -345,6 +341,6 @@ export function Devices({ machine, detail, view, canAct }) {
       <${AttachDialog} kind=${attaching} machine=${machine} disks=${disks} view=${view} onClose=${() => attach(null)} />
     `}
     ${growing && html`<${LargerDialog} volume=${growing} onClose=${() => grow(null)} />`}
-    ${leaving && (!leaving.text || leaving.text === text) && html`<${DetachDialog} device=${leaving} machine=${machine} onClose=${() => detach(null)} />`}
+    ${leaving && html`<${DetachDialog} device=${leaving} machine=${machine} onClose=${() => detach(null)} />`}
   `;
 }

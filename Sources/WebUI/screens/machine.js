@@ -100,7 +100,7 @@ function StatusCard({ machine, detail, view, canAct }) {
             "Seen outside the pool",
             machine.unmanagedDomains?.map((sighting) => `domain ${sighting.domain} on ${sighting.server}`).join(", "),
           ],
-          ["Memory image", detail?.image && (detail.image.sharedRoot ?? `on ${detail.image.server}`)],
+          ["Saved state", machine.savedState && (machine.savedState.sharedRoot ?? `on ${machine.savedState.server}`)],
         ]}
       />
       ${canAct && machine.status === "Running" && html`<${LoginHelp} machine=${machine} />`}
@@ -169,13 +169,13 @@ export function MachineScreen({ name }) {
   useRequests();
   const [dialog, open] = useState(null);
   const machine = view.named("machines", name);
-  // The stream has no configurations, so the page reads the whole document again when the machine changes. A change of the vm.cfg alone
-  // is not in the stream at all.
-  const isReadingText = readRoute().query.get("tab") === "configuration";
+  // The stream has neither the vm.cfg nor the devices, and does not report a change of only these. So the tabs that show them read the
+  // whole document again after each change of the pool.
+  const followsPool = ["devices", "configuration"].includes(readRoute().query.get("tab") ?? "devices");
   const { value: read } = useReading(
     async (signal) => (machine && !view.isPast ? get(`/vms/${part(name)}`, { consistency: "stale" }, signal) : machine),
     `${name} ${view.isPast} ${Boolean(machine)}`,
-    isReadingText ? view.index : machine,
+    followsPool ? view.index : machine,
   );
   if (!machine) {
     return html`
@@ -205,12 +205,11 @@ export function MachineScreen({ name }) {
   if (machine.operations.includes("rename") && !isOff) menu.push(["Rename", "edit", () => open("rename")]);
   if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)
     menu.push(["Make a template", "storage", () => open("template")]);
-  if (machine.operations.includes("delete") && !machine.locked && !isOff)
-    menu.push(menuItem("delete-machine", () => open("delete")));
+  if (machine.operations.includes("delete") && !isOff) menu.push(menuItem("delete-machine", () => open("delete")));
   const runs =
     machine.server &&
     ["Running", "Paused", "ShuttingDown", "Rebooting", "Migrating", "Initializing"].includes(machine.status);
-  const hasDisplay = machine.requirements.domainType === "hvm" || /^\s*(vfb|vnc)\s*=/m.test(detail?.configuration ?? "");
+  const hasDisplay = machine.requirements.domainType === "hvm" || detail?.asksForDisplay;
   const screens = [
     ["console", "Console"],
     ["display", "Display"],

@@ -6,7 +6,6 @@ import { useDraft } from "../base/draft.js";
 import { arrival, usePool } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
-import { writeConfig } from "../base/vm-config.js";
 import { size } from "../base/words.js";
 import { Card, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
@@ -19,6 +18,20 @@ const TYPES = [
   ["pvh", "PVH: a modern Linux"],
   ["pv", "PV: an older Linux"],
 ];
+
+/** A vm.cfg for the fields that the form has. Quotes cannot occur in them. */
+function writeConfig({ name, memory, cpus, type, disk, cd, bridge }) {
+  const clean = (text) => text.trim().replace(/["\\\n]/g, "");
+  const disks = [
+    disk && `"${clean(disk)},raw,xvda,rw"`,
+    cd && `"${clean(cd)},raw,${type === "hvm" ? "hdc" : "xvdc"},cdrom"`,
+  ].filter(Boolean);
+  const lines = [`name = "${clean(name)}"`, `type = "${type}"`, `memory = ${memory}`, `vcpus = ${cpus}`];
+  if (disks.length) lines.push(`disk = [ ${disks.join(", ")} ]`);
+  if (bridge) lines.push(`vif = [ "bridge=${clean(bridge)}" ]`);
+  if (type === "hvm") lines.push(`vnc = 1`, `boot = "${cd ? "dc" : "c"}"`);
+  return `${lines.join("\n")}\n`;
+}
 
 /** Asks where a machine with this vm.cfg would start. */
 function usePlacement(configuration, index) {

@@ -47,6 +47,28 @@ struct DeviceRouteTests {
         #expect(try detached.document(MachineDocument.self).requirements.diskPaths == ["/OVS/data.img"])
     }
 
+    @Test("the document of one machine lists the devices that its vm.cfg really has, and a list of machines does not")
+    func listsDevices() async throws {
+        let scene = try await Scene()
+        let text = [
+            "name = 'web01'", "disk = [", "# '/OVS/old.img,raw,xvdb,w',", "'phy:/OVS/data.img,xvdb,r', ',hdc:cdrom,r']", "# vnc = 1",
+            "vif = ['mac=00:16:3E:00:00:01,bridge=xenbr0,rate=1Mb/s']",
+        ].joined(separator: #"\n"#)
+        _ = try await scene.send("POST", "/v1/vms", #"{"configuration": "\#(text)"}"#)
+
+        let machine = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
+        let listed = try await scene.send("GET", "/v1/vms").text
+
+        #expect(
+            machine.disks == [
+                MachineDiskDocument(device: "xvdb", path: "/OVS/data.img", isCDROM: false, isReadOnly: true),
+                MachineDiskDocument(device: "hdc", path: nil, isCDROM: true, isReadOnly: true),
+            ])
+        #expect(machine.interfaces == [MachineInterfaceDocument(mac: "00:16:3e:00:00:01", bridge: "xenbr0", rateKbps: 1_000)])
+        #expect(machine.asksForDisplay == false)
+        #expect(listed.contains("web01") && !listed.contains("xvdb"))
+    }
+
     @Test("a new interface gets a permanent MAC address, and the other interfaces keep theirs")
     func keepsAddresses() async throws {
         let scene = try await Scene()

@@ -8,7 +8,8 @@ import Testing
 struct MachineJSONTests {
     /// Has a value in each field, and texts that JSON must escape.
     private static let full = #"""
-        {"autostart": true, "cause": "A \"b\"\n\\ /ä\u0001", "configuration": "c", "configurationVersion": "d", "epoch": 1, "group": "e",
+        {"asksForDisplay": true, "disks": [{"device": "C", "isCDROM": true, "isReadOnly": true}], "interfaces": [],
+         "autostart": true, "cause": "A \"b\"\n\\ /ä\u0001", "configuration": "c", "configurationVersion": "d", "epoch": 1, "group": "e",
          "id": 18446744073709551615, "savedState": {"server": "f"}, "intent": "g", "leftoversOn": ["h", "i"], "locked": false,
          "migration": {"to": "j", "isLive": true}, "name": "k", "blockedReason": "l", "operations": [], "owner": "m", "preferredServers": ["n"],
          "requirements": {"diskPaths": ["/o"], "domainType": "p", "maximumMemoryMiB": 2, "maximumVirtualCPUs": 3, "memoryMiB": 4,

@@ -88,14 +88,19 @@ extension DomainSettings {
         return part
     }
 
+    /// Whether the text asks for a display by VNC.
+    package var asksForDisplay: Bool {
+        framebuffers.contains { Self.hasDisplay($0.flatText) } || others.last { $0.key == "vnc" }?.value == .number(1)
+    }
+
     /// The edits that switch the display by VNC on or off. None if it is already so.
     package func displayEdits(isOn: Bool) -> [ValueEdit] {
-        let values = Dictionary(others.map { ($0.key, $0.value) }) { $1 }
-        var framebuffers: [SettingValue] = []
-        if case .list(let elements)? = values["vfb"] { framebuffers = elements }
-        let hasFramebuffer = framebuffers.contains { Self.hasDisplay($0.flatText) }
-        guard !isOn else { return hasFramebuffer || values["vnc"] == .number(1) ? [] : [ValueEdit("vnc", .number(1))] }
+        guard !isOn else { return asksForDisplay ? [] : [ValueEdit("vnc", .number(1))] }
         return (framebuffers.isEmpty ? [] : [ValueEdit("vfb", .list([]))]) + [ValueEdit("vnc", .number(0))]
+    }
+
+    private var framebuffers: [SettingValue] {
+        if case .list(let elements)? = others.last(where: { $0.key == "vfb" })?.value { elements } else { [] }
     }
 
     private static func hasDisplay(_ framebuffer: String) -> Bool {

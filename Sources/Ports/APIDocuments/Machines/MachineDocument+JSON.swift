@@ -3,15 +3,18 @@
 
 extension MachineDocument: HandwrittenJSON {
     func writeMembers(to object: inout JSONObjectText) throws {
+        try object.add("asksForDisplay", encoding: asksForDisplay)
         object.add("autostart", autostart)
         object.add("cause", cause)
         object.add("configuration", configuration)
         object.add("configurationVersion", configurationVersion)
+        try object.add("disks", encoding: disks)
         object.add("epoch", epoch)
         object.add("group", group)
         object.add("id", id)
         try object.add("savedState", encoding: savedState)
         object.add("intent", intent)
+        try object.add("interfaces", encoding: interfaces)
         object.add("leftoversOn", leftoversOn)
         object.add("locked", locked)
         try object.add("migration", encoding: migration)

@@ -32,6 +32,12 @@ package struct MachineDocument: Codable, Hashable, Sendable {
     /// Settings of the vm.cfg that the hypervisor ignores or handles differently. Without a placement, this is checked for all servers on
     /// which the machine may run. Only in the answer about a single machine, and absent if there are none.
     package var warnings: [ConfigurationWarningDocument]?
+    /// The disks and CD drives, in the order of the vm.cfg. Only in the answer about a single machine.
+    package var disks: [MachineDiskDocument]?
+    /// The network interfaces, in the order of the vm.cfg. Only in the answer about a single machine.
+    package var interfaces: [MachineInterfaceDocument]?
+    /// Whether the vm.cfg asks for a display by VNC. Only in the answer about a single machine.
+    package var asksForDisplay: Bool?
     /// The operations that the status allows: `start`, `stop`, `reboot`, `pause`, `unpause`, `suspend`, `resume`, `migrate`, `resize`,
     /// `change-devices`, `rename`, `delete`, `reset-status`.
     package var operations: [String]

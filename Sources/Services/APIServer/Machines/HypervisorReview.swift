@@ -44,26 +44,26 @@ package struct HypervisorReview: Sendable {
         return hypervisors.flatMap { look(configuration, $0) }.filter { seen.insert($0).inserted }
     }
 
-    /// Returns the warnings for the machine's stored vm.cfg.
-    fileprivate func warnings(of machine: VirtualMachine, _ state: PoolView) -> [ConfigurationWarning] {
-        do throws(DomainConfigurationError) {
-            let configuration = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg")
-            return warnings(for: configuration, of: machine, state)
-        } catch {
-            // A newer agent accepted this text, but this agent cannot read it.
-            return [ConfigurationWarning(line: error.line, column: error.column, message: error.message)]
-        }
-    }
 }
 
 extension PoolAPI {
-    /// Creates the complete document of a machine for the caller of a request, with its vm.cfg and the warnings about it.
+    /// Creates the complete document of a machine for the caller of a request, with its vm.cfg, its devices and the warnings.
     func completeDocument(of machine: VirtualMachine, _ state: PoolView, for request: APIRequest) -> MachineDocument {
         var document = MachineDocument(machine, state, isComplete: true)
         document.configuration = Self.presentText(of: machine)
         document.configurationVersion = Self.configurationVersion(of: machine)
         if !request.usable.sees(machine) { document.hidePasswords() }
-        let warnings = review.warnings(of: machine, state)
+        document.interfaces = machine.requirements.interfaces.compactMap { MachineInterfaceDocument($0) }
+        let warnings: [ConfigurationWarning]
+        do throws(DomainConfigurationError) {
+            let configuration = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg")
+            document.disks = configuration.settings.disks.map { MachineDiskDocument($0) }
+            document.asksForDisplay = configuration.settings.asksForDisplay
+            warnings = review.warnings(for: configuration, of: machine, state)
+        } catch {
+            // A newer agent accepted this text, but this agent cannot read it.
+            warnings = [ConfigurationWarning(line: error.line, column: error.column, message: error.message)]
+        }
         document.warnings = warnings.isEmpty ? nil : warnings.map { ConfigurationWarningDocument($0) }
         return document
     }
@@ -80,4 +80,20 @@ extension MachineDocument {
 
 extension ConfigurationWarningDocument {
     init(_ warning: ConfigurationWarning) { self.init(line: warning.line, column: warning.column, message: warning.message) }
+}
+
+extension MachineDiskDocument {
+    fileprivate init(_ disk: DiskConfiguration) {
+        self.init(
+            device: disk.virtualDevice, path: disk.target.isEmpty ? nil : disk.hostPath ?? disk.target, isCDROM: disk.isCDROM,
+            isReadOnly: disk.access == .read || disk.access == .sharedRead)
+    }
+}
+
+extension MachineInterfaceDocument {
+    /// Nil without an address. The interfaces of a stored machine always have one.
+    fileprivate init?(_ interface: InterfaceRequirement) {
+        guard let address = interface.address else { return nil }
+        self.init(mac: MACAddress(value: address).description, bridge: interface.bridge, rateKbps: interface.rate.count)
+    }
 }

@@ -10,6 +10,12 @@ extension OpenAPIDocument {
     /// The bodies of requests about virtual machines.
     static let machineRequestObjects = [
         OpenAPIObject(
+            "MachineDisk", "A disk or CD drive of a virtual machine. An empty drive has no `path`.",
+            [Property("device", .text), .optional("path", .text), Property("isCDROM", .boolean), Property("isReadOnly", .boolean)]),
+        OpenAPIObject(
+            "MachineInterface", "A network interface of a virtual machine.",
+            [Property("mac", .text), Property("bridge", .text), Property("rateKbps", .integer)]),
+        OpenAPIObject(
             "CreateMachine",
             "A new virtual machine. `name` defaults to the name in the vm.cfg, and `preferredServers` to all servers. After its server "
                 + "was off, the pool starts the machine again, unless `autostart` is false. `startOrder`: the position in the restart "

@@ -172,6 +172,8 @@ extension OpenAPIDocument {
                 .optional("task", .integer), .optional("blockedReason", .text), Property("autostart", .boolean),
                 Property("startOrder", .integer), Property("startDelaySeconds", .integer), Property("locked", .boolean),
                 .optional("configuration", .text), .optional("configurationVersion", .text),
+                .optional("disks", .list(.named("MachineDisk"))), .optional("interfaces", .list(.named("MachineInterface"))),
+                .optional("asksForDisplay", .boolean),
                 Property("operations", .list(.form(.machineOperation))),
                 .optional("unmanagedDomains", .list(.named("Sighting"))), .optional("warnings", .list(.named("ConfigurationWarning"))),
                 .optional("savedState", .named("SavedState")), .optional("suspendsTo", .named("SavedState")),
