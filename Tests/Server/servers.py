@@ -73,7 +73,7 @@ def page(heading, block=0, on=None, **words):
     `words` replace the words in capitals. With `on`, only the lines count whose comment begins with "on" and these words.
     """
     text = "".join(file.read_text() for file in sorted((HERE / "../../docs").rglob("*.md")))
-    section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#+  |\Z)", text, re.M | re.S)
+    section = re.search(rf"^##+ {re.escape(heading)}\n(.*?)(?=^#+ |\Z)", text, re.M | re.S)
     if not section:
         raise Failure(f"No page in docs has the heading '{heading}'")
     lines = re.findall(r"^```\n(.*?)^```", section[1], re.M | re.S)[block].splitlines()

@@ -22,7 +22,7 @@ def test_a_user_sees_nothing_of_another_group(browser, pool):
     page = screen.open("vms")
     log_in_by_hand(page, pool.name, pool.password)
     page.wait_for_selector(".connection.live")
-    moment = f"vms?at={page.request.get(f'{pool.address}v1/pool').json()['answer']['index']}"
+    moment = f"vms?at={page.request.get(f'{pool.address}v1/pool').json()['meta']['index']}"
     page.evaluate(FOLLOW, f"/ui/{moment}")
     page.wait_for_selector(".connection.past")
     expect(page.get_by_role("link", name="payroll01")).to_be_visible()

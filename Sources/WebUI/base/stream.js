@@ -3,7 +3,7 @@ import { get } from "./api.js";
 import { PoolFeed } from "./feed.js";
 
 /** The time for an answer of the worker. After it, the tab looks for itself whether the server answers. */
-const PATIENCE = 2000;
+const TIMEOUT = 2000;
 const pause = (milliseconds) => new Promise((end) => setTimeout(end, milliseconds));
 
 /** A feed for this tab alone. A hidden tab closes its stream, because browsers open only six connections to a server. */
@@ -45,7 +45,7 @@ export function openStream(receive, readKnown) {
       );
       if (!isAnswered && present === check) receive({ state: "lost" });
       // After a restart of the server, the worker needs a moment to connect again.
-      if (!isAnswered || (state === "lost" && readKnown())) await pause(PATIENCE);
+      if (!isAnswered || (state === "lost" && readKnown())) await pause(TIMEOUT);
     }
     if (present !== check) return;
     port.onmessage = null;
@@ -62,7 +62,7 @@ export function openStream(receive, readKnown) {
     if (data.change) receive({ change: data.change });
     // Without any data, only the check knows whether the server answers.
     if (data.state && (state !== "lost" || readKnown())) receive({ state });
-    if (state === "loading") begin(PATIENCE);
+    if (state === "loading") begin(TIMEOUT);
     else if (state !== "lost") check = undefined;
     else if (!wasLost) begin(0);
   };
@@ -78,7 +78,7 @@ export function openStream(receive, readKnown) {
     if (message.command !== "stop") {
       ({ features } = message);
       state = "loading";
-      begin(isBroken ? 0 : PATIENCE);
+      begin(isBroken ? 0 : TIMEOUT);
     }
     return port.postMessage(message);
   };

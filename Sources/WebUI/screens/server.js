@@ -292,7 +292,7 @@ export function ServerScreen({ name }) {
           ["Memory", `${size(server.free.memoryMiB)} of ${size(server.capacity.memoryMiB)} free`],
           ["Virtual CPUs", `${digits(server.free.virtualCPUs)} of ${digits(server.capacity.virtualCPUs)} free`],
           ["Network", bandwidth(server.free.networkKbps, server.capacity.networkKbps)],
-          ["Domains that the pool did not start", server.unmanagedDomains?.map((unmanagedDomain) => unmanagedDomain.machine).join(", ")],
+          ["Domains that the pool did not start", server.unmanagedDomains?.map((domain) => domain.machine).join(", ")],
         ]}
       />
     </section>
