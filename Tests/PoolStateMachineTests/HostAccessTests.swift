@@ -21,7 +21,7 @@ struct HostAccessTests {
             ("/OVS/a.img", false), ("/OVS/users/../a.img", false), ("/OVS/other/../users/a.img", false), ("/", false),
             ("rbd:pool/image", false), ("OVS/users/a.img", false), ("/ovs/users/a.img", false), ("", false),
             // The memory of suspended machines is there.
-            ("/OVS/users/suspended/x/web-1-1.image", false), ("/OVS/users/./suspended//x", false),
+            ("/OVS/users/suspended/x/web-1-1.state", false), ("/OVS/users/./suspended//x", false),
         ])
     func comparesPaths(path: String, isAllowed: Bool) throws {
         var (scene, user) = try users()

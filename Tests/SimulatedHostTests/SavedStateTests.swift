@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Images of a simulated host") struct SavedStateTests {
     private static let savedState = SavedStateLocation(root: "/OVS", pool: Scene.pool, stem: "machine-7-7", epoch: PlacementEpoch(1))
-    private static let path = "/OVS/suspended/\(Scene.pool)/machine-7-7-1.savedState"
+    private static let path = "/OVS/suspended/\(Scene.pool)/machine-7-7-1.state"
 
     private func specification(_ epoch: UInt64, savedState: SavedStateLocation? = SavedStateTests.savedState) throws -> DomainSpecification
     {
@@ -77,14 +77,14 @@ import Testing
     @Test("building a domain for a later placement deletes the machine's outdated images")
     func forgets() throws {
         var scene = Scene()
-        let other = "/OVS/suspended/\(Scene.pool)/machine-7-77-1.savedState"
-        for path in [Self.path, other, "/save/\(Scene.pool)/machine-7-7-2.savedState", "/save/\(Scene.pool)/machine-7-7-9.savedState"] {
+        let other = "/OVS/suspended/\(Scene.pool)/machine-7-77-1.state"
+        for path in [Self.path, other, "/save/\(Scene.pool)/machine-7-7-2.state", "/save/\(Scene.pool)/machine-7-7-9.state"] {
             scene.model.setSavedState(path, isThere: true)
         }
 
         _ = scene.perform(.createPaused(try specification(5)))
 
-        #expect(scene.model.savedStates == [Self.path, other, "/save/\(Scene.pool)/machine-7-7-9.savedState"])
+        #expect(scene.model.savedStates == [Self.path, other, "/save/\(Scene.pool)/machine-7-7-9.state"])
     }
 
     @Test("a saved state survives a power failure, and deleting a missing saved state succeeds")

@@ -268,12 +268,12 @@ final class ScenarioPlayer {
         case "domains":
             let count = scene.checks.serversRunning(try machine(words, 1).id).count
             return count == (try number(words, 2)) ? "" : "\(count) run"
-        case "images":
+        case "saved-states":
             let count = Set(scene.serversInOrder.flatMap { $0.host.savedStates }).count
-            return count == (try number(words, 1)) ? "" : "\(count) images"
+            return count == (try number(words, 1)) ? "" : "\(count) saved states"
         case "dumps": return scene.report.counts.dumps == (try number(words, 1)) ? "" : "\(scene.report.counts.dumps) dumps"
         case "devices": return try lookAtDevices(words, in: scene)
-        case "blockedReason":
+        case "blocked":
             let found = scene.state.blockedReason(toStarting: try machine(words, 1)) ?? "none"
             return found.contains(try word(words, 2)) ? "" : "it is: \(found)"
         case "starts": return scene.report.counts.starts == (try number(words, 1)) ? "" : "\(scene.report.counts.starts) starts"

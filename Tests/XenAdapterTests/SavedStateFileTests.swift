@@ -19,7 +19,7 @@ import XenAdapter
             SavedStateLocation(root: $0, pool: pool, stem: "web01-7", epoch: PlacementEpoch(3)).path(own: "/own")
         }
 
-        #expect(paths == ["/OVS/suspended", "/suspended", "/own"].map { "\($0)/\(pool)/web01-7-3.savedState" })
+        #expect(paths == ["/OVS/suspended", "/suspended", "/own"].map { "\($0)/\(pool)/web01-7-3.state" })
     }
 
     @Test("a saved state gets its final name after it is complete, only its owner can read it, and it can be deleted repeatedly")
@@ -35,7 +35,7 @@ import XenAdapter
             try file.remove()
             try file.remove()
 
-            #expect(during == ["web01-7-3.savedState.unfinished"] && mode == 0o600 && content == "memory")
+            #expect(during == ["web01-7-3.state.unfinished"] && mode == 0o600 && content == "memory")
             #expect(FileManager.default.subpaths(atPath: folder) == [])
         }
     }
@@ -45,7 +45,7 @@ import XenAdapter
         try withFile { (file, folder) throws in
             try file.write(bytes: 1) { (_) throws(FileFailure) in }
             for name in [
-                "web01-7-12.savedState.unfinished", "web01-7-x.savedState", "web01-71-1.savedState", "web01-7-.savedState",
+                "web01-7-12.state.unfinished", "web01-7-x.state", "web01-71-1.state", "web01-7-.state",
                 "web01-7-4.core",
             ] {
                 #expect(FileManager.default.createFile(atPath: "\(folder)/\(name)", contents: nil))
@@ -54,7 +54,7 @@ import XenAdapter
             let found = SavedStateFile.all(in: folder, stem: "web01-7")
 
             #expect(found.map(\.epoch) == [PlacementEpoch(3), PlacementEpoch(12)])
-            #expect(found.map(\.savedState.path) == ["web01-7-3", "web01-7-12"].map { "\(folder)/\($0).savedState" })
+            #expect(found.map(\.savedState.path) == ["web01-7-3", "web01-7-12"].map { "\(folder)/\($0).state" })
             try found[1].savedState.remove()
             #expect(SavedStateFile.all(in: folder, stem: "web01-7").map(\.epoch) == [PlacementEpoch(3)])
         }

@@ -5,8 +5,9 @@ import PoolModel
 
 /// A line of `journal.jsonl`. A domain without `machine` is unmanaged.
 package struct HostJournalLine: Codable, Hashable, Sendable {
-    /// The kind: `booted`, `created`, `started`, `paused`, `ended`, `dumped`, `image-written`, `image-consumed`, `image-removed`, `sent`,
-    /// `received` or `stopped`. A domain runs from `started` to the next `paused`, `ended` or `stopped`.
+    /// The kind: `booted`, `created`, `started`, `paused`, `ended`, `dumped`, `saved-state-written`, `saved-state-consumed`,
+    /// `saved-state-removed`, `sent`, `received` or `stopped`.
+    /// A domain runs from `started` to the next `paused`, `ended` or `stopped`.
     package let kind: String
     /// The time of the event: CLOCK_MONOTONIC of this computer, in nanoseconds.
     package let at: Int64
@@ -61,9 +62,9 @@ extension SimulatedHostEventKind {
         case .paused: "paused"
         case .ended: "ended"
         case .dumped: "dumped"
-        case .savedStateWritten: "image-written"
-        case .savedStateConsumed: "image-consumed"
-        case .savedStateRemoved: "image-removed"
+        case .savedStateWritten: "saved-state-written"
+        case .savedStateConsumed: "saved-state-consumed"
+        case .savedStateRemoved: "saved-state-removed"
         case .sent: "sent"
         case .received: "received"
         case .stopped: "stopped"

@@ -124,11 +124,11 @@ package struct SavedStateLocation: Hashable, Sendable {
     /// Returns the folder of the file, below its storage root or in the server's own folder. The path contains the pool, because two pools
     /// may share a storage.
     package func folder(own: String) -> String { "\(root.map { "\($0 == "/" ? "" : $0)/\(Self.folderInRoot)" } ?? own)/\(pool)" }
-    package func path(own: String) -> String { "\(folder(own: own))/\(name).savedState" }
+    package func path(own: String) -> String { "\(folder(own: own))/\(name).state" }
 
     /// Returns the placement that wrote the file. Nil if the file is not a saved state of the machine with this stem.
     package static func epoch(ofFile name: Substring, stem: String) -> PlacementEpoch? {
-        guard name.hasPrefix(stem + "-"), name.hasSuffix(".savedState"), name.utf8.count > stem.utf8.count + 7 else { return nil }
+        guard name.hasPrefix(stem + "-"), name.hasSuffix(".state"), name.utf8.count > stem.utf8.count + 7 else { return nil }
         return UInt64(name.dropFirst(stem.count + 1).dropLast(6)).map { PlacementEpoch($0) }
     }
 }

@@ -33,9 +33,7 @@ struct ClientLedger {
     var acknowledgedIndex = LogIndex.zero
     var later: [Consequence] = []
     var nextClient: UInt64 = 1
-    var nextValue: UInt64 = 1
-    /// The number of the next secret and of the server that joins with it. Numbers begin at 100.
-    var nextSecret: UInt64 = 100
+    var numbers = RandomCommands.Numbers()
 
     /// Drops the open requests of a dead agent. Their clients get no answer.
     mutating func abandon(_ server: ServerID) {

@@ -46,7 +46,7 @@ extension PoolSimulation {
         case 4:
             disks = [MachineDisk("/srv/local.img")]
             servers = Array(checks.reference.activeServers.map(\.id).dropFirst(Int(bits >> 4 & 1)).prefix(2))
-        case 5, 6: (disks, volumes) = volumeDisks(ofNew: definition.name, bits >> 8)
+        case 5, 6: (disks, volumes) = RandomCommands.volumeDisks(ofNew: definition.name, bits >> 8, in: checks.reference)
         default: break
         }
         checks.disks[definition.uuid] = disks

@@ -188,8 +188,8 @@ extension PoolSimulation {
 
     /// Begins a join: an operator creates a token. The answers trigger the next steps.
     func beginJoin(through member: SimulatedServer) {
-        let number = clients.nextSecret
-        clients.nextSecret += 1
+        let number = clients.numbers.secret
+        clients.numbers.secret += 1
         let token = JoinToken(secret: SimulatedIdentity.digest(of: number), roles: .all, lifetimeMilliseconds: 3_600_000)
         submit(.createToken(token), to: member, follow: .join(secret: number))
     }

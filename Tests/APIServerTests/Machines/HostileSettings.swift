@@ -13,7 +13,7 @@ enum HostileSettings {
         ("disk = ['/OVS/users/../secret,raw,xvda']", "/OVS/users/../secret"), ("disk = ['/OVS/users2/a,raw,xvda']", "/OVS/users2/a"),
         (#"disk = ["/OVS/users/\x2e\x2e/secret,raw,xvda"]"#, "/OVS/users/../secret"),
         ("disk = ['users/../sda,raw,xvda']", "/dev/users/../sda"), ("disk = ['/OVS//./other/a,raw,xvda']", "/OVS//./other/a"),
-        ("disk = ['/OVS/users/suspended/p/web01-7-3.image,raw,xvda,r']", "/OVS/users/suspended"),
+        ("disk = ['/OVS/users/suspended/p/web01-7-3.state,raw,xvda,r']", "/OVS/users/suspended"),
         ("disk = [',hdc:cdrom,r', '/dev/sr0,raw,hdd,cdrom']", "/dev/sr0"),
         ("disk = ['vdev=xvda, backendtype=qdisk, target=rbd:pool/image']", "rbd:pool/image"),
         ("disk = ['vdev=xvda, backendtype=qdisk, target=nbd:unix:/run/x']", "nbd:unix:/run/x"),

@@ -1,0 +1,177 @@
+import PoolModel
+import PoolStateMachine
+
+/// Chooses the commands of simulated clients, so that most of them fit the pool's state. The pool may still refuse them.
+struct RandomCommands {
+    /// The numbers that make secrets and values of tags unique in a run.
+    struct Numbers {
+        /// The number of the next secret and of the server that joins with it.
+        var secret: UInt64 = 100
+        var value: UInt64 = 1
+    }
+
+    let state: PoolState
+    /// The number of names that machines can have.
+    let machineCount: Int
+    /// All simulated servers, also removed ones.
+    let servers: [ServerID]
+    var random: SplitMix64
+    var numbers: Numbers
+
+    /// A command about a machine, an account, a server, a rule or the settings.
+    mutating func next() -> PoolCommand {
+        let name = "vm\(random.below(machineCount))"
+        guard let machineName = VirtualMachineName(name), let machine = state.machine(named: machineName)?.id else {
+            return .createMachine(Self.definition(name, memory: Mebibytes(1_024 * (1 + random.below(3))), &random))
+        }
+        switch random.below(28) {
+        case 0..<10: return putTag(machine)
+        case 10: return TagKey("key\(random.below(8))").map { .deleteTag(machine, key: $0) } ?? putTag(machine)
+        case 11..<15: return .startMachine(machine)
+        case 15, 16: return .stopMachine(machine, force: random.happens(500_000))
+        case 17: return random.happens(300_000) ? .deleteMachine(machine, withDisks: random.happens(500_000)) : .resetMachineStatus(machine)
+        case 18:
+            defer { numbers.secret += 1 }
+            if let command = accountCommand(numbers.secret, machineName) { return command }
+            return .createToken(
+                JoinToken(secret: SimulatedIdentity.digest(of: numbers.secret), roles: .all, lifetimeMilliseconds: 3_600_000))
+        case 19: return maintenance(machine)
+        case 20: return rule()
+        case 21: return settingsChange()
+        default: return operation(on: machine)
+        }
+    }
+
+    /// A random operation on a machine.
+    private mutating func operation(on machine: VirtualMachineID) -> PoolCommand {
+        switch random.below(11) {
+        case 9, 10:
+            let target = random.happens(400_000) ? random.choice(servers) : nil
+            return .migrateMachine(self.machine(in: .running) ?? machine, MigrationRequest(target: target))
+        case 6: return .suspendMachine(self.machine(in: .running) ?? machine)
+        case 7, 8: return .resumeMachine(self.machine(in: .suspended) ?? machine)
+        case 0: return .rebootMachine(machine, force: random.happens(300_000), timeout: random.happens(500_000) ? .seconds(2) : nil)
+        case 1: return .pauseMachine(machine)
+        case 2, 3: return .unpauseMachine(machine)
+        case 4: return .stopMachine(machine, force: false, timeout: .seconds(1 + random.below(3)))
+        default:
+            let name = VirtualMachineName("vm\(random.below(machineCount))")
+            return .changeMachine(
+                machine,
+                MachineChange(
+                    name: random.happens(300_000) ? name : nil, memory: Mebibytes(512 * (1 + random.below(6))),
+                    virtualCPUs: 1 + random.below(2), isForced: true, autostart: autostart()))
+        }
+    }
+
+    /// Usually no change. Sometimes a random order and delay, or no automatic start at all.
+    private mutating func autostart() -> AutostartChange {
+        guard random.happens(300_000) else { return AutostartChange() }
+        return AutostartChange(isOn: random.happens(800_000), order: random.below(4), delay: .seconds(random.below(3)))
+    }
+
+    /// A random machine in this status. For machines in other statuses the pool would refuse most operations.
+    private mutating func machine(in status: MachineStatus) -> VirtualMachineID? {
+        random.choice(state.machines.values.filter { $0.status == status }.map(\.id).sorted())
+    }
+
+    /// Creates, changes or deletes one of two rules. A rule applies to two machines by name, or to all machines with a tag.
+    private mutating func rule() -> PoolCommand {
+        guard let name = RuleName("rule\(random.below(2))"), let key = TagKey("key\(random.below(8))") else {
+            preconditionFailure("a name of our own is wrong")
+        }
+        let machines = state.machinesInOrder.map(\.name)
+        if let known = state.rule(named: name) {
+            return random.happens(500_000) ? change(of: known, TagSelector(key: key)) : .deleteRule(known.id)
+        }
+        let first = machines.isEmpty ? 0 : random.below(machines.count)
+        let pair = Array(machines.dropFirst(first).prefix(2))
+        let isTagged = pair.count < 2 || random.happens(300_000)
+        return .createRule(
+            RuleDefinition(
+                name: name, kind: random.happens(500_000) ? .affinity : .antiAffinity, strength: random.happens(600_000) ? .hard : .soft,
+                machines: isTagged ? [] : pair, tags: isTagged ? [TagSelector(key: key)] : []))
+    }
+
+    /// Changes the strength and a member of a rule, through a command on the rule or on a machine.
+    private mutating func change(of rule: Rule, _ tag: TagSelector) -> PoolCommand {
+        guard let machine = random.choice(state.machinesInOrder) else { return .deleteRule(rule.id) }
+        let isMember = rule.definition.machines.contains(machine.name)
+        guard random.happens(500_000) else {
+            return .changeMachine(
+                machine.id,
+                MachineChange(addedRules: isMember ? [] : [.numbered(rule.id)], removedRules: isMember ? [.numbered(rule.id)] : []))
+        }
+        return .changeRule(
+            rule.id,
+            RuleChange(
+                strength: random.happens(600_000) ? .hard : .soft, addedMachines: isMember ? [] : [machine.name],
+                removedMachines: isMember ? [machine.name] : [], addedTags: random.happens(300_000) ? [tag] : []))
+    }
+
+    /// Changes random settings within their ranges. The times are short, so that they pass during the simulation.
+    private mutating func settingsChange() -> PoolCommand {
+        if random.happens(100_000) {
+            let certificate = WebCertificate(
+                chain: [1], privateKey: [2], names: ["pool\(random.below(9)).example"], expiresAt: state.poolTime)
+            return .setCertificate(random.happens(700_000) ? certificate : nil)
+        }
+        if random.happens(200_000) {
+            let members = state.activeServers.map { MemberReference.numbered($0.id) }
+            return .changeSettings(
+                PoolSettingsChange(voters: Array(members.dropFirst(random.below(2)).prefix(random.choice([0, 0, 1, 3, 5]) ?? 0))))
+        }
+        let isAboutVoters = random.happens(600_000)
+        return .changeSettings(
+            PoolSettingsChange(
+                overcommitRatio: isAboutVoters ? nil : 1 + random.below(8),
+                voterLimit: isAboutVoters ? random.choice(PoolLimits.voterLimits) : nil,
+                voterReplacement: random.happens(300_000) ? .seconds(10 + random.below(10)) : nil))
+    }
+
+    private mutating func putTag(_ machine: VirtualMachineID) -> PoolCommand {
+        guard let key = TagKey("key\(random.below(8))") else { preconditionFailure("a key of our own is wrong") }
+        numbers.value += 1
+        return .putTag(machine, key: key, value: "value \(numbers.value)")
+    }
+
+    /// Switches maintenance on or off, or cancels the machine's task if there is one.
+    private mutating func maintenance(_ machine: VirtualMachineID) -> PoolCommand {
+        if let task = state.machines[machine]?.task { return .cancelTask(task) }
+        let server = random.choice(state.activeServers.map(\.id)) ?? ServerID(1)
+        return .maintenance(server: server, isOn: random.happens(300_000))
+    }
+
+    static func definition(_ name: String, memory: Mebibytes, _ random: inout SplitMix64) -> MachineDefinition {
+        guard let machineName = VirtualMachineName(name) else { preconditionFailure("a name of our own is wrong") }
+        return MachineDefinition(
+            name: machineName, uuid: random.identifier(), configuration: "name = '\(name)'",
+            requirements: MachineRequirements(
+                domainType: .pv, memory: memory, virtualCPUs: 1, maximumMemory: memory + memory, maximumVirtualCPUs: 2,
+                endActions: MachineEndActions(
+                    onPowerOff: .destroy, onReboot: .restart, onCrash: random.choice(MachineEndAction.allCases) ?? .destroy)),
+            preferredServers: [])
+    }
+
+    /// A command about an account or a group, or nil for every fourth number. It takes no random numbers, so that older seeds replay the
+    /// same faults.
+    private func accountCommand(_ number: UInt64, _ machine: VirtualMachineName) -> PoolCommand? {
+        guard let group = GroupName("group\(number / 4 % 3)") else { preconditionFailure("a name of our own is wrong") }
+        let account = "user\(number / 4 % 3)"
+        switch number % 4 {
+        case 1 where state.group(named: group) == nil:
+            return .createGroup(GroupDefinition(name: group, quota: GroupQuota(memory: Mebibytes(1 << 20), virtualCPUs: 1_000)))
+        case 1: return .account(.named(account), .revoke)
+        case 2 where state.account(named: account) == nil:
+            return .createAccount(
+                AccountDefinition(name: account, role: .user, token: SimulatedIdentity.digest(of: number), groups: [.named(group)]))
+        case 2:
+            return .account(
+                .named(account),
+                .addToken(
+                    NewAccountToken(digest: SimulatedIdentity.digest(of: number), lifetimeMilliseconds: 60_000, isSession: true)))
+        case 3: return .machine(.named(machine), .assign(owner: .named(account), group: .named(group)))
+        default: return nil
+        }
+    }
+}
