@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web screenshots demo demo-once bench bench-peers bench-xen soak simulate package test-unit test-server proto test-sanitize fuzz clean
+.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-types screenshots demo demo-once bench bench-peers bench-xen soak simulate package test-unit test-server proto test-sanitize fuzz clean
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
@@ -51,7 +51,7 @@ check: ## After a small change: format of the changed files, and the tests of Co
 
 test: deps pages-if-possible lint ## Everything that a change must pass: lint, all tests, the package under systemd, and real Xen
 	@mkdir -p .build && : > $(OVM_NOT_TESTED)
-	@$(MAKE) --no-print-directory test-alerts
+	@$(MAKE) --no-print-directory test-alerts test-web-types
 	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed."
 	$(BUILD_TESTS)
 	@# Many tests wait, so the package is built beside them, at the lowest priority.
@@ -173,6 +173,11 @@ pages: ## Fetch the libraries of the web UI (from PyPI and Debian), and pack it 
 deps-web: ## Install Chromium (as root), and Playwright and axe into .build/web
 	@Deploy/install-packages.sh browser
 	@[ -x .build/web/bin/pytest ] || { python3 -m venv .build/web && .build/web/bin/pip install --quiet -r Tests/Web/requirements.txt; }
+
+test-web-types: ## Check the code of the web UI against the types of docs/reference/openapi.json (seconds)
+	@Deploy/install-packages.sh types
+	Sources/WebUI/types/generate.py
+	tsc --project Sources/WebUI
 
 test-web: pages release deps-web ## Test the web UI in a browser, with a real pool
 	OVM=$(CURDIR)/$(OVM) .build/web/bin/pytest -q -p no:cacheprovider Tests/Web

@@ -5,10 +5,17 @@ import { Problem, part, request } from "./api.js";
 import { ACTIONS } from "./dangers.js";
 import { now } from "./pool.js";
 
+/** @param {Pick<API.Machine, "operations">} machine @param {Action} action */
 export const allows = (machine, action) => machine.operations.includes(ACTIONS[action].needs);
 
-/** The number of machines that allow each action, as `[action, number]`. Many machines allow the same, so each kind is tested once. */
+/**
+ * The number of machines that allow each action, as `[action, number]`. Many machines allow the same, so each kind is tested once.
+ * @param {API.Machine[]} machines
+ * @param {MachineAction[]} actions
+ * @returns {Array<[MachineAction, number]>}
+ */
 export function countAllowed(machines, actions) {
+  /** @type {Map<string, { machine: API.Machine, number: number }>} */
   const kinds = new Map();
   for (const machine of machines) {
     const kind = String(machine.operations);
@@ -22,33 +29,51 @@ export function countAllowed(machines, actions) {
   });
 }
 
-/** The one action that people most often want now. */
-export const mainAction = (machine) => ["resume", "unpause", "start", "stop"].find((action) => allows(machine, action));
+/** @type {MachineAction[]} */
+const MAIN_ACTIONS = ["resume", "unpause", "start", "stop"];
 
+/**
+ * The one action that people most often want now.
+ * @param {API.Machine} machine
+ */
+export const mainAction = (machine) => MAIN_ACTIONS.find((action) => allows(machine, action));
+
+/** @typedef {{ word: string, isWaiting?: boolean, index?: number, task?: number, problem?: Problem }} Asked */
+
+/** @type {Map<number, Asked>} */
 const requests = new Map();
+/** @type {Set<() => void>} */
 const listeners = new Set();
 const changed = () => listeners.forEach((listener) => listener());
 
+/** @param {number} id @param {Asked | null} state */
 function set(id, state) {
   state ? requests.set(id, state) : requests.delete(id);
   changed();
 }
 
-/** What was asked of a machine: `{ word, isWaiting }`, or `{ word, problem }`. */
+/**
+ * What was asked of a machine: `{ word, isWaiting }`, or `{ word, problem }`.
+ * @param {API.Machine} machine
+ */
 export const requestOf = (machine) => requests.get(machine.id);
+/** @param {API.Machine} machine */
 export const dismiss = (machine) => set(machine.id, null);
 
 export function useRequests() {
-  const [version, draw] = useState(0);
+  const [version, setVersion] = useState(0);
   useEffect(() => {
-    const listener = () => draw((number) => number + 1);
+    const listener = () => setVersion((number) => number + 1);
     listeners.add(listener);
     return () => listeners.delete(listener);
   }, []);
   return version;
 }
 
-/** Runs an action. Returns the problem if the pool refuses it, and otherwise nothing. */
+/**
+ * Runs an action. Returns the problem if the pool refuses it, and otherwise nothing.
+ * @param {API.Machine} machine @param {MachineAction} action @param {ActionBody} body
+ */
 export function act(machine, action, body = ACTIONS[action].body) {
   return ask(machine, ACTIONS[action].word, () => request("POST", `/vms/${part(machine.name)}/${action}`, { body }));
 }
@@ -56,28 +81,35 @@ export function act(machine, action, body = ACTIONS[action].body) {
 /**
  * Sends a change of a machine's devices or sizes, and shows its progress there. The answer is the machine, with the number of the task that
  * changes it while it runs. Returns the problem if the pool refuses the change.
+ * @param {API.Machine} machine @param {string} word @param {() => Promise<API.Machine & { meta: API.Meta }>} send
  */
-export function changeAtOnce(machine, word, method, path, options) {
+export function changeAtOnce(machine, word, send) {
   return ask(machine, word, async () => {
-    const { answer, task } = await request(method, `/vms/${part(machine.name)}${path}`, options);
-    return { answer, task: { id: task } };
+    const { meta, task } = await send();
+    return { meta, task: { id: task } };
   });
 }
 
-/** The same for a dialog, which shows the problem itself. */
-export async function change(machine, ...rest) {
-  const problem = await changeAtOnce(machine, ...rest);
+/**
+ * The same for a dialog, which shows the problem itself.
+ * @param {API.Machine} machine @param {string} word @param {() => Promise<API.Machine & { meta: API.Meta }>} send
+ */
+export async function change(machine, word, send) {
+  const problem = await changeAtOnce(machine, word, send);
   if (!problem) return;
   dismiss(machine);
   throw problem;
 }
 
-/** Sends any request about a machine, and shows its progress there. */
+/**
+ * Sends any request about a machine, and shows its progress there.
+ * @param {API.Machine} machine @param {string} word @param {() => Promise<{ meta: API.Meta, task?: number | { id: number } }>} send
+ */
 export async function ask(machine, word, send) {
   set(machine.id, { word, isWaiting: true });
   try {
-    const answer = await send();
-    set(machine.id, { word, isWaiting: true, index: answer.meta?.index ?? 0, task: answer.task?.id });
+    const { meta, task } = await send();
+    set(machine.id, { word, isWaiting: true, index: meta.index, task: typeof task === "object" ? task.id : undefined });
     settle();
   } catch (error) {
     const problem = error instanceof Problem ? error : new Problem({ detail: String(error) });

@@ -2,8 +2,8 @@
 // The same rules are allowed through the object model. So xterm.js gets another element, which hands its text to a style sheet.
 export function adoptStyles() {
   const create = document.createElement.bind(document);
-  document.createElement = (name, ...rest) => {
-    if (name !== "style") return create(name, ...rest);
+  document.createElement = (/** @type {string} */ name) => {
+    if (name !== "style") return create(name);
     const element = create("span");
     const sheet = new CSSStyleSheet();
     document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];

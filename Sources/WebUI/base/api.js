@@ -3,6 +3,7 @@ import { readDocument } from "./sentences.js";
 
 /** The reason why a request failed, as a sentence about what happened and one about what to do. */
 export class Problem extends Error {
+  /** @param {Partial<Omit<API.Problem, "type">> & { type?: string }} document */
   constructor(document) {
     super(document.detail ?? document.title);
     this.name = "Problem";
@@ -31,15 +32,24 @@ const outcomeUnknown = () =>
     remedy: "Check the result when the connection is back.",
   });
 
-/** Sends a request and returns the answer's document. `path` begins after /v1. Throws a Problem. */
+/**
+ * Sends a request and returns the answer's document. `path` begins after /v1. Throws a Problem.
+ * @template {Method} M
+ * @template {Path<M>} P
+ * @param {M} method
+ * @param {P} path
+ * @param {{ body?: RequestBody<M, P>, query?: Query<M, P>, reason?: string, match?: string, signal?: AbortSignal }} options
+ * @returns {Promise<Answer<M, P>>}
+ */
 export async function request(method, path, { body, query, reason, match, signal } = {}) {
+  /** @type {Record<string, string>} */
   const headers = {};
   if (body !== undefined) headers["Content-Type"] = "application/json";
   if (match) headers["If-Match"] = match;
   if (reason) headers["Ovm-Reason"] = reason;
   // The pool does a repeated write only once, so a lost answer does no harm.
   if (method !== "GET" && !path.startsWith("/session")) headers["Idempotency-Key"] = crypto.randomUUID();
-  const address = `/v1${path}${query ? `?${new URLSearchParams(query)}` : ""}`;
+  const address = `/v1${path}${query ? `?${new URLSearchParams(Object.entries(query))}` : ""}`;
   const options = { method, headers, signal, body: body === undefined ? undefined : JSON.stringify(body) };
   let answer;
   for (let attempt = 0; !answer; attempt += 1) {
@@ -60,26 +70,45 @@ export async function request(method, path, { body, query, reason, match, signal
 }
 
 const LONGEST_REPLAY = 30_000;
+/** @type {Promise<unknown>} */
 let lastReplay = Promise.resolve();
 
-/** A server restores one earlier moment at a time, and refuses a second request. So such requests wait here for their turn. */
+/**
+ * A server restores one earlier moment at a time, and refuses a second request. So such requests wait here for their turn.
+ * @template {Path<"GET">} P
+ * @param {P} path
+ * @param {Query<"GET", P>} [query]
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Answer<"GET", P>>}
+ */
 export function get(path, query, signal) {
-  if (!query?.at && path !== "/pool/diff") return request("GET", path, { query, signal });
+  if (!(query && "at" in query) && path !== "/pool/diff") return request("GET", path, { query, signal });
   const answer = lastReplay.then(() => {
     signal?.throwIfAborted();
     // A server that was told to stop may still be busy. So only the time limit ends a request that was sent.
-    return request("GET", path, { query, signal: AbortSignal.timeout(LONGEST_REPLAY) });
+    return request("GET", path, { query, signal: /** @type {any} */ (AbortSignal).timeout(LONGEST_REPLAY) });
   });
   lastReplay = answer.catch(() => {});
   return answer;
 }
 
-/** Reads all pages of a list. `found` gets each page as soon as it is there. */
-export async function getAll(path, kind, query = {}, found = () => {}) {
+/**
+ * Reads all pages of a list. `found` gets each page as soon as it is there.
+ * @template {Path<"GET">} P
+ * @template {ListName<Answer<"GET", P>>} K
+ * @param {P} path
+ * @param {K} kind
+ * @param {Query<"GET", P>} [query]
+ * @param {(page: Answer<"GET", P>[K]) => unknown} found
+ * @returns {Promise<{ documents: Answer<"GET", P>[K], index: number }>}
+ */
+export async function getAll(path, kind, query, found = () => {}) {
+  /** @type {any} */
   const documents = [];
   let index = Infinity;
-  for (let after; ; ) {
-    const page = await get(path, { ...query, limit: 1000, ...(after && { after }) });
+  for (let after = ""; ; ) {
+    /** @type {any} All lists have `meta` and `next`, but the type check cannot know that here. */
+    const page = await get(path, Object.assign({}, query, { limit: 1000 }, after && { after }));
     documents.push(...page[kind]);
     index = Math.min(index, page.meta?.index ?? 0);
     found(page[kind]);
@@ -88,5 +117,17 @@ export async function getAll(path, kind, query = {}, found = () => {}) {
   }
 }
 
-/** The part of a path that names an object. */
-export const part = encodeURIComponent;
+/**
+ * The part of a path that names an object. Its type stands for a parameter, so that the type check finds the operation of a whole path.
+ * @param {string | number} name
+ */
+export const part = (name) => /** @type {"{}"} */ (encodeURIComponent(name));
+
+/**
+ * Reads all documents of a kind that the live state has.
+ * @param {Kind} kind
+ * @param {Query<"GET", "/tasks">} query
+ * @param {(page: Listed[]) => unknown} [found]
+ * @returns {Promise<{ documents: Listed[], index: number }>}
+ */
+export const getList = (kind, query, found) => getAll(kind === "machines" ? "/vms" : `/${kind}`, /** @type {never} */ (kind), query, found);

@@ -14,7 +14,10 @@ import { EXTRAS, screenAt } from "../screens/all.js";
 import { LicencesScreen } from "../screens/licences.js";
 import { LoginScreen } from "../screens/login.js";
 
-/** An error in one screen must not empty the whole page. */
+/**
+ * An error in one screen must not empty the whole page.
+ * @param {{ children: Drawing }} props
+ */
 function Guard({ children }) {
   const [error, retry] = useErrorBoundary((reason) => console.error(reason));
   if (!error) return children;
@@ -27,9 +30,10 @@ function Guard({ children }) {
   `;
 }
 
+/** @param {(text: string) => void} openPalette */
 function useKeys(openPalette) {
   useEffect(() => {
-    const press = (event) => {
+    const press = (/** @type {On<KeyboardEvent, HTMLInputElement>} */ event) => {
       const isTyping = /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName) && event.target.type !== "checkbox";
       if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k") {
         event.preventDefault();
@@ -45,15 +49,16 @@ function useKeys(openPalette) {
   }, []);
 }
 
+/** @param {{ onLogOut: () => Promise<void> }} props */
 function Screens({ onLogOut }) {
   const route = useRoute();
-  const [palette, openPalette] = useState(null);
-  const [refusal, refuse] = useState(null);
+  const [palette, setPalette] = useState(/** @type {string} */ (null));
+  const [refusal, setRefusal] = useState(/** @type {Problem} */ (null));
   const { Screen, isFullWindow, ...rest } = screenAt(route.path);
   const hasStorage = useSession().features.includes("storage");
   const extras = (EXTRAS.get(Screen) ?? []).filter((kind) => hasStorage || kind === "tasks");
   const { view, problem } = useMoment(Number(route.query.get("at")) || 0, extras);
-  useKeys(openPalette);
+  useKeys(setPalette);
   const content = html`
     <${Guard} key=${route.key}>
       ${Screen ? html`
@@ -69,19 +74,22 @@ function Screens({ onLogOut }) {
       ${isFullWindow ? (
         content
       ) : html`
-        <${Layout} openPalette=${openPalette} onLogOut=${() => onLogOut().catch(refuse)}>
-          <${ProblemBox} problem=${refusal} title="You are still logged in" onDismiss=${() => refuse(null)} />
+        <${Layout} openPalette=${setPalette} onLogOut=${() => onLogOut().catch(setRefusal)}>
+          <${ProblemBox} problem=${refusal} title="You are still logged in" onDismiss=${() => setRefusal(null)} />
           <${ProblemBox} problem=${problem} />
           ${content}
         <//>
       `}
-      ${palette !== null && html`<${Palette} start=${palette} onClose=${() => openPalette(null)} />`}
+      ${palette !== null && html`<${Palette} start=${palette} onClose=${() => setPalette(null)} />`}
       <${Question} screen=${`${route.path} ${view.isPast}`} />
     <//>
   `;
 }
 
-/** Without a login there are only the licences, because everybody gets the code of the pages. */
+/**
+ * Without a login there are only the licences, because everybody gets the code of the pages.
+ * @param {{ session: Session, onLogIn: (session: Session) => void }} props
+ */
 function Door({ session, onLogIn }) {
   const { path } = useRoute();
   if (path[0] === "licences")
@@ -94,16 +102,16 @@ function Door({ session, onLogIn }) {
 }
 
 function App() {
-  const [session, set] = useState(null);
-  const [problem, fail] = useState(null);
-  const wait = (reading) =>
+  const [session, setSession] = useState(/** @type {Session} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const wait = (/** @type {Promise<Session>} */ reading) =>
     reading.then(
       (found) => {
-        set(found);
-        fail(null);
+        setSession(found);
+        setProblem(null);
       },
       (error) => {
-        fail(error);
+        setProblem(error);
         setTimeout(() => wait(readSession()), 2000);
       },
     );
@@ -113,7 +121,7 @@ function App() {
     return now.subscribe(
       () =>
         now.connection === "signed-out" &&
-        set((old) => (old?.account ? { ...old, account: undefined, hasEnded: true } : old)),
+        setSession((old) => (old?.account ? { ...old, account: undefined, hasEnded: true } : old)),
     );
   }, []);
   if (!session)
@@ -124,8 +132,8 @@ function App() {
         </main>
       `
     );
-  if (!session.account) return html`<${Door} session=${session} onLogIn=${set} />`;
-  const end = () => logOut().then(() => set({ ...session, account: undefined, hasEnded: false }));
+  if (!session.account) return html`<${Door} session=${session} onLogIn=${setSession} />`;
+  const end = () => logOut().then(() => setSession({ ...session, account: undefined, hasEnded: false }));
   return html`
     <${SessionContext.Provider} value=${session}>
       <${Screens} onLogOut=${end} />

@@ -2,11 +2,20 @@
 import { needsAttention } from "./words.js";
 
 export class Census {
-  /** The number of machines with each status, without those that need attention. */
+  /**
+   * The number of machines with each status, without those that need attention.
+   * @type {Map<API.Machine["status"], number>}
+   */
   quiet = new Map();
-  /** The machines that need attention, by id. */
+  /**
+   * The machines that need attention, by id.
+   * @type {Map<number, API.Machine>}
+   */
   attention = new Map();
-  /** For each server, its machines by id. */
+  /**
+   * For each server, its machines by id.
+   * @type {Map<string, Map<number, API.Machine>>}
+   */
   servers = new Map();
 
   copy() {
@@ -14,7 +23,10 @@ export class Census {
     return Object.assign(new Census(), { quiet: new Map(this.quiet), attention: new Map(this.attention), servers });
   }
 
-  /** Takes the new document of a machine, and the one before. Either can be missing. */
+  /**
+   * Takes the new document of a machine, and the one before. Either can be missing.
+   * @param {number} id @param {API.Machine} old @param {API.Machine} [machine]
+   */
   replace(id, old, machine) {
     if (old && needsAttention(old)) this.attention.delete(id);
     else if (old) this.quiet.set(old.status, this.quiet.get(old.status) - 1);
@@ -28,7 +40,10 @@ export class Census {
     this.servers.get(machine.server).set(id, machine);
   }
 
-  /** The number of machines that pass a test. Quiet machines differ only in their status, so each status is tested once. */
+  /**
+   * The number of machines that pass a test. Quiet machines differ only in their status, so each status is tested once.
+   * @param {(machine: MachineState) => boolean} test
+   */
   count(test) {
     let number = 0;
     for (const machine of this.attention.values()) if (test(machine)) number += 1;

@@ -7,13 +7,31 @@ const DISRUPTIVE = "disruptive";
 /** It can lose data or access. People always confirm it. */
 const DESTRUCTIVE = "destructive";
 
+/** @param {string} noun @param {string} [warning] */
 const deletion = (noun, warning, word = "Delete") => ({ word, noun, icon: "trash", danger: DESTRUCTIVE, warning });
 
 /**
- * `needs`: the operation that a machine must allow. `alias`: another word that people search for. `about`: a help in menus.
- * `noun`: the kind of the object, if it is no machine. `warning`: the consequence, for the confirmation.
+ * @typedef {object} Row
+ * @property {string} word
+ * @property {string} danger
+ * @property {string} [icon]
+ * @property {API.Machine["operations"][number]} [needs] the operation that a machine must allow
+ * @property {string} [alias] another word that people search for
+ * @property {string} [about] a help in menus
+ * @property {string} [noun] the kind of the object, if it is no machine
+ * @property {string} [warning] the consequence, for the confirmation
+ * @property {ActionBody} [body] the body of the request, unless the question chooses one
+ * @property {boolean} [hasWays] whether the question asks how the guest ends
  */
-export const ACTIONS = {
+
+/**
+ * Lets the type check know the names of the actions.
+ * @template {string} Name
+ * @param {Record<Name, Row>} rows
+ */
+const table = (rows) => rows;
+
+export const ACTIONS = table({
   start: { word: "Start", icon: "running", danger: HARMLESS, needs: "start" },
   resume: { word: "Resume", icon: "running", danger: HARMLESS, needs: "resume" },
   unpause: { word: "Unpause", icon: "running", danger: HARMLESS, needs: "unpause" },
@@ -54,15 +72,24 @@ export const ACTIONS = {
   "end-token": deletion("", "The browser or script that uses it loses its access at once.", "End"),
   "revoke-join-token": deletion("token", "No server can join with this token any more.", "Revoke"),
   "remove-server": deletion("server", "The server leaves the pool for good. To return, it must join again.", "Remove"),
-};
+});
 
+/** @param {Action} action */
 export const isDestructive = (action) => ACTIONS[action].danger === DESTRUCTIVE;
 
-/** `isOwnPage`: the screen shows only the object of the action. `isGuess`: the page has completed what somebody typed. */
+/**
+ * `isOwnPage`: the screen shows only the object of the action. `isGuess`: the page has completed what somebody typed.
+ * @param {Action} action @param {{ isOwnPage?: boolean, isGuess?: boolean }} options
+ */
 export const mustConfirm = (action, { isOwnPage, isGuess } = {}) =>
   Boolean(isGuess) || isDestructive(action) || (ACTIONS[action].danger === DISRUPTIVE && !isOwnPage);
 
-/** The entry of a `Menu`. */
+/**
+ * The entry of a `Menu`.
+ * @param {Action} action
+ * @param {() => unknown} run
+ * @returns {MenuItem}
+ */
 export function menuItem(action, run) {
   const { word, icon, about } = ACTIONS[action];
   return [word, icon, run, isDestructive(action) ? "danger" : "", about];

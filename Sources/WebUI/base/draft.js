@@ -4,17 +4,25 @@ import { useSession } from "./session.js";
 
 const PREFIX = "draft: ";
 
-/** Returns the fields, a function that changes some of them, and one that forgets them. */
-export function useDraft(name, beginning = {}) {
+/**
+ * Returns the fields, a function that changes some of them, and one that forgets them.
+ * @template {object} Fields
+ * @param {string} name
+ * @param {Fields} beginning
+ * @returns {[Fields, (some: Partial<Fields>) => void, () => void]}
+ */
+export function useDraft(name, beginning) {
   const place = `${PREFIX}${name} of ${useSession().account.name}`;
-  const [fields, set] = useState(() => ({ ...beginning, ...JSON.parse(sessionStorage.getItem(place) ?? "{}") }));
-  const change = (some) =>
-    set((old) => {
+  /** @returns {object} */
+  const read = () => ({ ...beginning, ...JSON.parse(sessionStorage.getItem(place) ?? "{}") });
+  const [fields, setFields] = useState(read);
+  const change = (/** @type {Partial<Fields>} */ some) =>
+    setFields((old) => {
       const next = { ...old, ...some };
       sessionStorage.setItem(place, JSON.stringify(next));
       return next;
     });
-  return [fields, change, () => sessionStorage.removeItem(place)];
+  return [/** @type {Fields} */ (fields), change, () => sessionStorage.removeItem(place)];
 }
 
 export function forgetDrafts() {

@@ -1,12 +1,13 @@
 // One stream for all tabs of this browser.
 import { PoolFeed } from "./feed.js";
 
+/** @type {Set<MessagePort>} */
 const ports = new Set();
 const feed = new PoolFeed((message) => ports.forEach((port) => port.postMessage(message)));
 
-self.onconnect = ({ ports: [port] }) => {
+self.addEventListener("connect", (/** @type {MessageEvent} */ { ports: [port] }) => {
   ports.add(port);
-  port.onmessage = ({ data }) => {
+  port.onmessage = (/** @type {MessageEvent<FeedCommand>} */ { data }) => {
     if (data.command === "start") feed.start(data.features);
     if (data.command === "stop") {
       feed.stop();
@@ -22,4 +23,4 @@ self.onconnect = ({ ports: [port] }) => {
       else port.postMessage({ state: feed.state, change: feed.whole() });
     }
   };
-};
+});

@@ -1,19 +1,28 @@
 // The live state of the pool: all documents first, then each change. It runs in a worker that all tabs share, because browsers open only
 // six connections to a server.
-import { getAll, get } from "./api.js";
+import { get, getList } from "./api.js";
 import { readDocument } from "./sentences.js";
 
-const KINDS = { machines: "/vms", servers: "/servers", tasks: "/tasks", rules: "/rules" };
-const STORAGE_KINDS = { repositories: "/repositories", volumes: "/volumes", templates: "/templates" };
+/** @type {Kind[]} */
+const KINDS = ["machines", "servers", "tasks", "rules"];
+/** @type {Kind[]} */
+const STORAGE_KINDS = ["repositories", "volumes", "templates"];
 /** The server sends a pulse every two seconds. After this time without one, the connection is dead. */
 const SILENCE = 7000;
 const RETRY = 1000;
 
 /** Publishes messages: `{ state }` with connected, lost or signed-out, and `{ change }` with documents, as in GET /v1/watch. */
 export class PoolFeed {
+  /** @type {ConnectionState} */
+  state = "signed-out";
+  /** @type {KnownDocuments} */
+  documents;
+  /** @type {Pick<Change, "index" | "master" | "age">} */
+  latest;
+
+  /** @param {(message: FeedMessage) => void} publish */
   constructor(publish) {
     this.publish = publish;
-    this.state = "signed-out";
     this.run = 0;
     this.misses = 0;
     this.clear();
@@ -25,11 +34,14 @@ export class PoolFeed {
     this.isComplete = false;
   }
 
-  /** Begins again for the account that is logged in now. `known`: documents that are there already, for each kind. */
+  /**
+   * Begins again for the account that is logged in now. `known`: documents that are there already, for each kind.
+   * @param {Session["features"]} features @param {KnownDocuments} known
+   */
   start(features, known = {}) {
     this.stop();
     this.documents = known;
-    this.kinds = features.includes("storage") ? { ...KINDS, ...STORAGE_KINDS } : KINDS;
+    this.kinds = features.includes("storage") ? [...KINDS, ...STORAGE_KINDS] : KINDS;
     this.load(this.run);
   }
 
@@ -63,24 +75,29 @@ export class PoolFeed {
     return { ...this.latest, pool: this.pool, isComplete: this.isComplete, ...Object.fromEntries(lists) };
   }
 
+  /** @param {ConnectionState} state */
   report(state) {
     this.state = state;
     this.publish({ state });
   }
 
-  /** Reads all lists. The first time, each page is shown at once. Later only the differences count. */
+  /**
+   * Reads all lists. The first time, each page is shown at once. Later only the differences count.
+   * @param {number} run
+   */
   async load(run) {
     const isCurrent = () => run === this.run;
     try {
-      const query = { consistency: "stale" };
-      const readList = async ([kind, path]) => {
-        const found = (page) => isCurrent() && !this.isComplete && this.take({ [kind]: page });
-        const { documents, index } = await getAll(path, kind, query, found);
+      const query = /** @type {const} */ ({ consistency: "stale" });
+      const readList = async (/** @type {Kind} */ kind) => {
+        const found = (/** @type {Listed[]} */ page) => isCurrent() && !this.isComplete && this.take({ [kind]: page });
+        const { documents, index } = await getList(kind, query, found);
         return { kind, documents, index };
       };
-      const reading = Promise.all(Object.entries(this.kinds).map(readList));
+      const reading = Promise.all(this.kinds.map(readList));
       const [pool, lists] = await Promise.all([get("/pool", query), reading]);
       if (!isCurrent()) return;
+      /** @type {Change} */
       const change = {
         index: Math.min(pool.meta.index, ...lists.map((list) => list.index)),
         master: pool.meta.master ?? null,
@@ -91,7 +108,7 @@ export class PoolFeed {
       for (const { kind, documents } of lists) {
         const found = new Set(documents.map((document) => document.id));
         // The first time, all pages were published already.
-        if (this.isComplete) change[kind] = documents;
+        if (this.isComplete) Object.assign(change, { [kind]: documents });
         change.gone[kind] = [...(this.documents[kind]?.keys() ?? [])].filter((id) => !found.has(id));
       }
       this.isComplete = true;
@@ -105,6 +122,7 @@ export class PoolFeed {
     }
   }
 
+  /** @param {number} run */
   watch(run) {
     const source = new EventSource(`/v1/watch?since=${this.latest.index}`);
     let hasOpened = false;
@@ -132,14 +150,16 @@ export class PoolFeed {
     this.source = source;
   }
 
+  /** @param {Change} change */
   take(change) {
-    for (const kind of Object.keys(this.kinds)) {
+    for (const kind of this.kinds) {
       const known = (this.documents[kind] ??= new Map());
       for (const document of change[kind] ?? []) known.set(document.id, document);
       for (const id of change.gone?.[kind] ?? []) known.delete(id);
     }
     if (change.pool) this.pool = change.pool;
-    for (const field of ["index", "master", "age"]) if (field in change) this.latest[field] = change[field];
+    const { index = this.latest.index, master = this.latest.master, age = this.latest.age } = change;
+    this.latest = { index, master, age };
     this.publish({ change });
   }
 }

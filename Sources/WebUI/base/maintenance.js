@@ -1,12 +1,18 @@
 // The advice for a server in maintenance.
 
-/** Says which machine is migrating to a server. Returns nothing if no machine is. */
+/**
+ * Says which machine is migrating to a server. Returns nothing if no machine is.
+ * @param {API.Server} server @param {PoolView} view
+ */
 export function arrivalNote({ name }, view) {
   const arriving = view.list("machines").find((machine) => machine.migration?.to === name);
   return arriving && `${arriving.name} is migrating to ${name}.`;
 }
 
-/** Says whether a server in maintenance can be switched off now. */
+/**
+ * Says whether a server in maintenance can be switched off now.
+ * @param {API.Server} server @param {PoolView} view
+ */
 export function maintenanceNote(server, view) {
   const { name } = server;
   const machines = view.machinesOn(name);

@@ -4,16 +4,39 @@ import { Census } from "./census.js";
 import { firstMachines } from "./first.js";
 import { openStream } from "./stream.js";
 
+/** @type {Kind[]} */
 const KINDS = ["machines", "servers", "tasks", "rules", "repositories", "volumes", "templates"];
 /** As soon as everything is there, screens are drawn at most ten times in a second, however fast the pool changes. */
 const SHORTEST_PAUSE = 100;
 const LONGEST_PICTURE = 300;
+/** @param {Listed} a @param {Listed} b */
 const byName = (a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
 
+/** @typedef {{ documents: Listed[], places: Map<number, number>, names: Map<string, number>, changed: Set<number> }} Order */
+
 export class PoolView {
+  /** @type {Map<number, API.Machine>} */ machines;
+  /** @type {Map<number, API.Server>} */ servers;
+  /** @type {Map<number, API.Task>} */ tasks;
+  /** @type {Map<number, API.Rule>} */ rules;
+  /** @type {Map<number, API.Repository>} */ repositories;
+  /** @type {Map<number, API.Volume>} */ volumes;
+  /** @type {Map<number, API.Template>} */ templates;
+  /** @type {API.Pool | null} */ pool;
+  /** @type {number} */ index;
+  /** @type {string | null} */ master;
+  /** @type {number | null} The age of the state, in milliseconds. */ age;
+  /** @type {ConnectionState} */ connection;
+  /** @type {boolean} Whether all lists have arrived. */ isComplete;
+  /** @type {string | undefined} The time of an earlier moment. */ time;
+  /** @type {number | undefined} The oldest entry of the history. Only an earlier moment has it. */ firstIndex;
+  /** @type {Kind[]} The lists beside servers, machines and rules that an earlier moment has. */ extras = [];
+  /** @type {{ [K in Kind]?: Order }} */ orders;
+  /** @type {Census} */ census;
+  /** @type {Set<() => void>} */ listeners = new Set();
+
   constructor({ isPast = false } = {}) {
     this.isPast = isPast;
-    this.listeners = new Set();
     this.version = 0;
     this.lastDrawn = 0;
     this.clear();
@@ -27,38 +50,54 @@ export class PoolView {
     this.census = new Census();
   }
 
+  /**
+   * The documents of any kind by their ids.
+   * @param {Kind} kind
+   * @returns {Map<number, Listed>}
+   */
+  table(kind) {
+    return this[kind];
+  }
+
+  /** @param {Kind} kind */
   forget(kind) {
     this[kind].clear();
     delete this.orders[kind];
     if (kind === "machines") this.census = new Census();
   }
 
-  /** Takes the documents of another view. The order and the census come with them, because they take long to make. */
+  /**
+   * Takes the documents of another view. The order and the census come with them, because they take long to make.
+   * @param {PoolView} view @param {Kind[]} kinds
+   */
   copy(view, kinds) {
     for (const kind of kinds) {
-      this[kind] = new Map(view[kind]);
+      Object.assign(this, { [kind]: new Map(view.table(kind)) });
       this.orders[kind] = { ...view.order(kind), changed: new Set() };
     }
     this.census = view.census.copy();
   }
 
-  /** Takes documents of GET /v1/watch. */
+  /**
+   * Takes documents of GET /v1/watch.
+   * @param {Change} change
+   */
   take(change) {
     for (const kind of KINDS) {
-      for (const document of change[kind] ?? []) {
-        const known = this[kind].get(document.id);
-        if (kind === "machines") this.census.replace(document.id, known, document);
+      for (const document of /** @type {Listed[]} */ (change[kind] ?? [])) {
+        const known = this.table(kind).get(document.id);
+        if (kind === "machines") this.census.replace(document.id, this.machines.get(document.id), /** @type {API.Machine} */ (document));
         if (known && known.name === document.name) this.orders[kind]?.changed.add(document.id);
         else delete this.orders[kind];
-        this[kind].set(document.id, document);
+        this.table(kind).set(document.id, document);
       }
       for (const id of change.gone?.[kind] ?? []) {
         if (kind === "machines") this.census.replace(id, this.machines.get(id));
         if (this[kind].delete(id)) delete this.orders[kind];
       }
     }
-    for (const field of ["pool", "index", "master", "age", "time", "isComplete"])
-      if (field in change) this[field] = change[field];
+    for (const field of /** @type {const} */ (["pool", "index", "master", "age", "time", "isComplete"]))
+      if (field in change) Object.assign(this, { [field]: change[field] });
     this.changed();
   }
 
@@ -74,22 +113,34 @@ export class PoolView {
     );
   }
 
+  /** @param {() => void} listener */
   subscribe(listener) {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
 
-  /** All documents of a kind, ordered by name. A list that was returned never changes. */
+  /**
+   * All documents of a kind, ordered by name. A list that was returned never changes.
+   * @template {Kind} K
+   * @param {K} kind
+   */
   list(kind) {
-    return this.order(kind).documents;
+    return /** @type {Documents[K][]} */ (this.order(kind).documents);
   }
 
+  /**
+   * @template {Kind} K
+   * @param {K} kind
+   * @param {string} name
+   */
   named(kind, name) {
-    const { documents, names } = this.order(kind);
-    return documents[names.get(name)];
+    return this.list(kind)[this.order(kind).names.get(name)];
   }
 
-  /** Sorting 10,000 names takes time, so the order is kept until a name changes. Other changes only replace documents. */
+  /**
+   * Sorting 10,000 names takes time, so the order is kept until a name changes. Other changes only replace documents.
+   * @param {Kind} kind
+   */
   order(kind) {
     const known = (this.orders[kind] ??= this.sort(kind));
     if (known.changed.size) {
@@ -100,13 +151,23 @@ export class PoolView {
     return known;
   }
 
+  /**
+   * @param {Kind} kind
+   * @returns {Order}
+   */
   sort(kind) {
-    const documents = [...this[kind].values()].sort(byName);
+    const documents = [...this.table(kind).values()].sort(byName);
     const places = new Map(documents.map((document, place) => [document.id, place]));
     return { documents, places, names: new Map(documents.map(({ name }, place) => [name, place])), changed: new Set() };
   }
 
-  /** Computes a value once for each version of the state. */
+  /**
+   * Computes a value once for each version of the state.
+   * @template Value
+   * @param {string} key
+   * @param {() => Value} compute
+   * @returns {Value}
+   */
   once(key, compute) {
     const known = this.cache.get(key);
     if (known?.version === this.version) return known.value;
@@ -115,7 +176,10 @@ export class PoolView {
     return value;
   }
 
-  /** The machines of a server, ordered by name. */
+  /**
+   * The machines of a server, ordered by name.
+   * @param {string} server
+   */
   machinesOn(server) {
     return this.once(`machines on ${server}`, () => [...(this.census.servers.get(server)?.values() ?? [])].sort(byName));
   }
@@ -125,16 +189,23 @@ export class PoolView {
     return this.once("troubled machines", () => [...this.census.attention.values()].sort(byName));
   }
 
-  /** The volume that servers open under a path. */
+  /**
+   * The volume that servers open under a path.
+   * @param {string} path
+   */
   volumeAt(path) {
     return this.once("volumes by path", () => new Map(this.list("volumes").map((volume) => [volume.path, volume]))).get(path);
   }
 
-  /** Whether a list has not been read yet for this earlier moment. It must not look empty then. */
+  /**
+   * Whether a list has not been read yet for this earlier moment. It must not look empty then.
+   * @param {Kind} kind
+   */
   lacks(kind) {
     return this.isPast && !this.extras.includes(kind);
   }
 
+  /** @param {string} server */
   countMachinesOn(server) {
     return this.census.servers.get(server)?.size ?? 0;
   }
@@ -159,18 +230,26 @@ export function usePool() {
   return view;
 }
 
-/** Draws the component again after each change of a view. */
+/**
+ * Draws the component again after each change of a view.
+ * @param {PoolView} view
+ */
 export function useChanges(view) {
-  const [, draw] = useState(0);
+  const [, setVersion] = useState(0);
   // An effect after the picture would miss the changes until then.
-  useLayoutEffect(() => view.subscribe(() => draw((count) => count + 1)), [view]);
+  useLayoutEffect(() => view.subscribe(() => setVersion((version) => version + 1)), [view]);
 }
 
-/** Waits until the stream has the result of a request, so that the next screen can show it. */
+/**
+ * Waits until the stream has the result of a request, so that the next screen can show it.
+ * @template {{ meta: API.Meta }} Written
+ * @param {Written} answer
+ * @returns {Promise<Written>}
+ */
 export function arrival(answer) {
   return new Promise((arrive) => {
     const check = () => {
-      if (now.index < (answer.meta?.index ?? 0) && now.connection === "connected") return;
+      if (now.index < answer.meta.index && now.connection === "connected") return;
       stop();
       arrive(answer);
     };
@@ -182,6 +261,7 @@ export function arrival(answer) {
 /** Whether the machines are those of `firstMachines`. */
 let areFirst = false;
 
+/** @param {API.MachineList} page */
 function takeFirst(page) {
   areFirst = true;
   now.take({ machines: page.machines });
@@ -194,6 +274,7 @@ const nextPicture = () =>
     setTimeout(() => requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(end))));
   });
 
+/** @param {FeedMessage} message */
 function receive({ state, change }) {
   if (areFirst && (change?.machines || change?.isComplete)) {
     // The stream does not know these documents, so it would not report that one is gone.
@@ -207,17 +288,23 @@ function receive({ state, change }) {
   }
 }
 
+/** @type {(message: FeedCommand) => void} */
 let stream;
+/** @param {FeedCommand} message */
 const send = (message) => (stream ??= openStream(receive, readKnown))(message);
 
+/** @returns {KnownDocuments | undefined} */
 function readKnown() {
-  if (now.isComplete) return Object.fromEntries(KINDS.map((kind) => [kind, new Map(now[kind])]));
+  if (now.isComplete) return Object.fromEntries(KINDS.map((kind) => [kind, new Map(now.table(kind))]));
 }
 
 /** Changes with each login and log-out, so that a late answer never shows the machines of another account. */
 let login = 0;
 
-/** Connects this tab with the stream. `isNew`: somebody has just logged in, so the stream must begin again. */
+/**
+ * Connects this tab with the stream. `isNew`: somebody has just logged in, so the stream must begin again.
+ * @param {Session["features"]} features @param {boolean} isNew
+ */
 export async function connect(features, isNew) {
   now.clear();
   login += 1;

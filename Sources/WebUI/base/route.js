@@ -1,20 +1,27 @@
 // The URL holds the whole state of a screen, so that a link shows others the same.
 import { useEffect, useState } from "./preact.js";
 
+/** @type {Set<() => void>} */
 const listeners = new Set();
 const changed = () => listeners.forEach((listener) => listener());
 
 /** The address bar follows a slider after it has rested for this time. Browsers are slow to change the address, and refuse to do it often. */
 const ADDRESS_DELAY = 250;
-/** The query that the screen shows and the address bar does not show yet, with the timer that ends the wait. */
+/**
+ * The query that the screen shows and the address bar does not show yet, with the timer that ends the wait.
+ * @type {{ query: URLSearchParams, timer: number } | undefined}
+ */
 let delayed;
 const readQuery = () => new URLSearchParams(delayed?.query ?? location.search);
+
+export const blur = () => /** @type {HTMLElement} */ (document.activeElement)?.blur();
 
 function dropDelayed() {
   clearTimeout(delayed?.timer);
   delayed = undefined;
 }
 
+/** @param {URLSearchParams} query */
 function writeAddress(query, isReplacing = true) {
   dropDelayed();
   history[isReplacing ? "replaceState" : "pushState"](history.state, "", `${location.pathname}${query.size ? `?${query}` : ""}`);
@@ -31,16 +38,19 @@ export function readRoute() {
 }
 
 export function useRoute() {
-  const [route, set] = useState(readRoute);
+  const [route, setRoute] = useState(readRoute);
   useEffect(() => {
-    const listener = () => set(readRoute());
+    const listener = () => setRoute(readRoute());
     listeners.add(listener);
     return () => listeners.delete(listener);
   }, []);
   return route;
 }
 
-/** Opens another screen. The moment in time stays the same. */
+/**
+ * Opens another screen. The moment in time stays the same.
+ * @param {string} address @param {{ isReplacing?: boolean }} options
+ */
 export function go(address, { isReplacing = false } = {}) {
   if (delayed) writeAddress(delayed.query);
   const target = new URL(address, location.href);
@@ -51,13 +61,16 @@ export function go(address, { isReplacing = false } = {}) {
   if (window.scrollY !== (history.state?.scroll ?? 0)) history.replaceState({ ...history.state, scroll: window.scrollY }, "");
   const isNewScreen = target.pathname !== location.pathname;
   // The heading of the next screen takes the focus, so that screen readers announce it.
-  if (isNewScreen) document.activeElement?.blur();
+  if (isNewScreen) blur();
   history[isReplacing ? "replaceState" : "pushState"]({}, "", target);
   changed();
   if (isNewScreen) requestAnimationFrame(() => window.scrollTo(0, 0));
 }
 
-/** Changes parts of the query. An empty value removes its part. `isSliding`: more changes will follow at once. */
+/**
+ * Changes parts of the query. An empty value removes its part. `isSliding`: more changes will follow at once.
+ * @param {Record<string, string>} changes @param {{ isReplacing?: boolean, isSliding?: boolean }} options
+ */
 export function setQuery(changes, { isReplacing = true, isSliding = false } = {}) {
   const query = readQuery();
   for (const [name, value] of Object.entries(changes)) value ? query.set(name, value) : query.delete(name);
@@ -68,7 +81,8 @@ export function setQuery(changes, { isReplacing = true, isSliding = false } = {}
 }
 
 // Links within the pages need no request. All others, and clicks with a modifier key, stay with the browser.
-document.addEventListener("click", (event) => {
+document.addEventListener("click", (/** @type {On<MouseEvent>} */ event) => {
+  /** @type {HTMLAnchorElement} */
   const link = event.target.closest?.("a[href]");
   if (!link || event.defaultPrevented || event.button || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)
     return;
@@ -83,7 +97,7 @@ document.addEventListener("click", (event) => {
 history.scrollRestoration = "manual";
 window.addEventListener("popstate", (event) => {
   dropDelayed();
-  document.activeElement?.blur();
+  blur();
   changed();
   const scroll = event.state?.scroll ?? 0;
   requestAnimationFrame(() => requestAnimationFrame(() => window.scrollTo(0, scroll)));

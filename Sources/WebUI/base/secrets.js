@@ -1,5 +1,5 @@
 // Tokens are made here. The pool gets only their digest, so it cannot lose them.
-import { request } from "./api.js";
+import { part, request } from "./api.js";
 
 /** A new random token, and the SHA-256 of its text. */
 export async function makeToken() {
@@ -12,9 +12,12 @@ export async function makeToken() {
   return { text, digest: [...digest].map((byte) => byte.toString(16).padStart(2, "0")).join("") };
 }
 
-/** Adds a token to an account, and returns its text. It cannot be shown again. */
-export async function addToken(path, fields) {
+/**
+ * Adds a token to an account, and returns its text. It cannot be shown again.
+ * @param {string} account @param {Omit<API.AddToken, "tokenDigest">} fields
+ */
+export async function addToken(account, fields) {
   const { text, digest } = await makeToken();
-  await request("POST", `${path}/tokens`, { body: { ...fields, tokenDigest: digest } });
+  await request("POST", `/accounts/${part(account)}/tokens`, { body: { ...fields, tokenDigest: digest } });
   return text;
 }

@@ -1,5 +1,6 @@
 // The sentences of the pool name commands of a shell. People who see them here have buttons instead.
 
+/** @type {Record<string, string>} */
 const BUTTONS = {
   "vm start": "Start",
   "vm stop": "Stop",
@@ -17,6 +18,7 @@ const BUTTONS = {
   "server declare-dead": "Declare dead",
   "server remove": "Remove from the pool",
 };
+/** @param {string} command */
 const buttonOf = (command) => {
   const word = BUTTONS[command.split(" ").slice(0, 2).join(" ")];
   return word && `“${word}”`;
@@ -24,7 +26,10 @@ const buttonOf = (command) => {
 
 const HAS_COMMAND = /`ovm |`--|same Idempotency-Key/;
 
-/** Returns the text without the commands that a button replaces, or that only look at something. */
+/**
+ * Returns the text without the commands that a button replaces, or that only look at something.
+ * @param {string} text
+ */
 export function withoutCommands(text) {
   if (!HAS_COMMAND.test(text)) return text;
   return (
@@ -56,7 +61,10 @@ export function withoutCommands(text) {
 
 const SENTENCES = new Set(["detail", "remedy", "cause", "message", "blockedReason", "blockedReasons"]);
 
-/** Reads a document of the API. */
+/**
+ * Reads a document of the API.
+ * @param {string} text
+ */
 export function readDocument(text) {
   if (!HAS_COMMAND.test(text)) return JSON.parse(text);
   return JSON.parse(text, (key, value) => {

@@ -4,11 +4,15 @@ import { request } from "./api.js";
 import { forgetDrafts } from "./draft.js";
 import { connect, disconnect } from "./pool.js";
 
-export const SessionContext = createContext({ features: [] });
+export const SessionContext = createContext(/** @type {Session} */ ({ features: [] }));
 export const useSession = () => useContext(SessionContext);
 
+/** @type {API.Account["role"][]} */
 const ROLES = ["monitor", "viewer", "user", "manager", "administrator"];
-/** Whether the account has at least a role. The pool checks it again; this only hides what would be refused. */
+/**
+ * Whether the account has at least a role. The pool checks it again; this only hides what would be refused.
+ * @param {Session} session @param {API.Account["role"]} role
+ */
 export const mayAct = (session, role) => ROLES.indexOf(session.account?.role) >= ROLES.indexOf(role);
 
 /** `reading`: the answer, if somebody has asked already. */
@@ -18,6 +22,7 @@ export async function readSession(reading = request("GET", "/session")) {
   return session;
 }
 
+/** @param {API.BeginBrowserSession} credential */
 export async function logIn(credential) {
   const session = await request("POST", "/session", { body: credential });
   connect(session.features, true);

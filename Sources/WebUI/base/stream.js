@@ -4,9 +4,14 @@ import { PoolFeed } from "./feed.js";
 
 /** The time for an answer of the worker. After it, the tab looks for itself whether the server answers. */
 const TIMEOUT = 2000;
+/** @param {number} milliseconds */
 const pause = (milliseconds) => new Promise((end) => setTimeout(end, milliseconds));
 
-/** A feed for this tab alone. A hidden tab closes its stream, because browsers open only six connections to a server. */
+/**
+ * A feed for this tab alone. A hidden tab closes its stream, because browsers open only six connections to a server.
+ * @param {(message: FeedMessage) => void} receive
+ * @returns {(message: FeedCommand) => void}
+ */
 function openOwnStream(receive) {
   const feed = new PoolFeed((message) => {
     receive(message);
@@ -22,18 +27,28 @@ function openOwnStream(receive) {
  *
  * Chromium does not tell workers that somebody has accepted the certificate of the pool. A worker can then only use connections that a tab
  * has opened before. So if the server answers the tab but not the worker, the tab opens a stream of its own.
+ * @param {(message: FeedMessage) => void} receive
+ * @param {() => KnownDocuments | undefined} readKnown
+ * @returns {(message: FeedCommand) => void}
  */
 export function openStream(receive, readKnown) {
   if (!window.SharedWorker) return openOwnStream(receive);
   const worker = new SharedWorker(new URL("feed-worker.js", import.meta.url), { type: "module", name: "ovm" });
   const { port } = worker;
+  /** @type {(message: FeedCommand) => void} */
   let own;
+  /** @type {ConnectionState} */
   let state = "loading";
+  /** @type {Session["features"]} */
   let features;
+  /** @type {object} */
   let check;
   let isBroken = false;
 
-  /** Leaves the worker if the server answers this tab, unless a message of the worker ends the check. */
+  /**
+   * Leaves the worker if the server answers this tab, unless a message of the worker ends the check.
+   * @param {number} after
+   */
   const begin = async (after) => {
     const present = (check = {});
     await pause(after);
@@ -53,7 +68,7 @@ export function openStream(receive, readKnown) {
     own = openOwnStream(receive);
     own({ command: "start", features, known: readKnown() });
   };
-  port.onmessage = ({ data }) => {
+  port.onmessage = (/** @type {MessageEvent<FeedMessage>} */ { data }) => {
     // Another tab may have logged in before this one.
     if (!features) return;
     const wasLost = state === "lost";

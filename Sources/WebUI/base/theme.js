@@ -3,6 +3,7 @@ const KEY = "ovm.theme";
 
 export const readTheme = () => localStorage.getItem(KEY) ?? "system";
 
+/** @param {string} theme */
 export function setTheme(theme) {
   if (theme === "system") localStorage.removeItem(KEY);
   else localStorage.setItem(KEY, theme);

@@ -1,29 +1,35 @@
 // Sends a file in pieces (tus 1.0), so that a lost connection costs only the last piece.
-import { Problem, request } from "./api.js";
+import { Problem, part, request } from "./api.js";
 import { readDocument } from "./sentences.js";
 
 const PIECE = 8 * 1024 * 1024;
 const ATTEMPTS = 8;
 const VERSION = { "Tus-Resumable": "1.0.0" };
+/** @param {number} milliseconds */
 const pause = (milliseconds) => new Promise((end) => setTimeout(end, milliseconds));
 
+/** @param {Response} answer */
 async function refusal(answer) {
   const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");
   return new Problem(isJSON ? readDocument(await answer.text()) : { title: answer.statusText, status: answer.status });
 }
 
-/** Creates a volume from a file. `report` gets the share that has arrived, 0 to 1. After a failure, nothing of it stays. */
+/**
+ * Creates a volume from a file. `report` gets the share that has arrived, 0 to 1. After a failure, nothing of it stays.
+ * @param {File} file @param {API.CreateVolume} fields @param {(share: number) => void} report @param {AbortSignal} [signal]
+ */
 export async function upload(file, fields, report, signal) {
   const volume = await request("POST", "/volumes", { body: { ...fields, upload: { bytes: file.size } } });
   try {
     await send(file, volume, report, signal);
   } catch (error) {
     // Without a connection, people can still delete the volume later.
-    await request("DELETE", `/tasks/${volume.task}`).catch(() => {});
+    await request("DELETE", `/tasks/${part(volume.task)}`).catch(() => {});
     throw error;
   }
 }
 
+/** @param {File} file @param {API.Volume} volume @param {(share: number) => void} report @param {AbortSignal} [signal] */
 async function send(file, volume, report, signal) {
   if (!volume.uploadTo)
     throw new Problem({

@@ -1,13 +1,22 @@
 // Numbers, times and statuses as people read them.
 
 const number = new Intl.NumberFormat("en");
+/** @param {number} amount @param {string} one @param {string} many */
 export const count = (amount, one, many = `${one}s`) => `${number.format(amount)} ${amount === 1 ? one : many}`;
+/** @param {number} amount */
 export const digits = (amount) => number.format(amount);
+/** @param {number} kilobits */
 const gigabits = (kilobits) => number.format(Math.round(kilobits / 1e6));
-/** Something that is free, of a whole, in the words of a person. */
+/**
+ * Something that is free, of a whole, in the words of a person.
+ * @param {number} free @param {number} whole
+ */
 export const bandwidth = (free, whole) => `${gigabits(free)} of ${gigabits(whole)} Gbit/s free`;
 
-/** An amount of memory or disk space, given in MiB. */
+/**
+ * An amount of memory or disk space, given in MiB.
+ * @param {number} mebibytes
+ */
 export function size(mebibytes) {
   if (mebibytes === undefined) return "–";
   const [amount, unit] =
@@ -15,26 +24,30 @@ export function size(mebibytes) {
   return `${number.format(amount < 10 ? Math.round(amount * 10) / 10 : Math.round(amount))} ${unit}`;
 }
 
-/** The same without rounding, as people would type it. */
+/**
+ * The same without rounding, as people would type it.
+ * @param {number} mebibytes
+ */
 export const exactSize = (mebibytes) => (mebibytes % 1024 ? `${mebibytes} MiB` : `${mebibytes / 1024} GiB`);
 
 /**
  * Reads an amount such as `4 GB`, `512 MB` or `1,5 GiB`. Returns MiB; undefined for any other text.
- * @param unit the first letter of the unit of a number alone, `m` or `g`; undefined if it needs a unit
+ * @param {string} text
+ * @param {string} [unit] the first letter of the unit of a number alone, `m` or `g`; undefined if it needs a unit
  */
 export function readSize(text, unit) {
   // At most two decimals: "1,000 GB" is a thousand in one country, and one in another.
   const found = /^\s*(\d+(?:[.,]\d{1,2})?)\s*(?:([mgt])(?:i?b)?)?\s*$/i.exec(text);
   const letter = found?.[2] ?? unit;
   if (!found || !letter) return undefined;
-  const factor = { m: 1, g: 1024, t: 1048576 }[letter.toLowerCase()];
+  const factor = 1024 ** "mgt".indexOf(letter.toLowerCase());
   return Math.round(Number(found[1].replace(",", ".")) * factor);
 }
 
+/** @param {number} share */
 export const percent = (share) => `${Math.floor(share * 100)} %`;
-/** A share in millionths, as the pool counts it. */
-export const millionths = (share) => percent(share / 1e6);
 
+/** @param {number} milliseconds */
 export function duration(milliseconds) {
   const seconds = Math.max(0, Math.round(milliseconds / 1000));
   if (seconds < 100) return `${seconds} s`;
@@ -47,16 +60,23 @@ const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-d
 const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 const whole = new Intl.DateTimeFormat(undefined, { dateStyle: "long", timeStyle: "medium", hourCycle: "h23" });
 
-/** The time of day, with the date if it is not today. */
+/**
+ * The time of day, with the date if it is not today.
+ * @param {string | number} text
+ */
 export function moment(text) {
   const time = new Date(text);
   return time.toDateString() === new Date().toDateString()
     ? clock.format(time)
     : `${day.format(time)}, ${clock.format(time)}`;
 }
+/** @param {string} text */
 export const fullMoment = (text) => whole.format(new Date(text));
 
-/** For each status of a machine: the word, the symbol, and the tone of both. */
+/**
+ * For each status of a machine: the word, the symbol, and the tone of both.
+ * @type {Record<API.Machine["status"], string[]>}
+ */
 const MACHINE_STATUSES = {
   Running: ["Running", "running", "good"],
   PoweredOff: ["Off", "off", "quiet"],
@@ -73,6 +93,7 @@ const MACHINE_STATUSES = {
   Resuming: ["Resuming", "busy", "busy"],
   Migrating: ["Migrating", "busy", "busy"],
 };
+/** @type {Record<API.Server["status"], string[]>} */
 const SERVER_STATUSES = {
   active: ["Active", "running", "good"],
   maintenance: ["Maintenance", "held", "held"],
@@ -82,6 +103,7 @@ const SERVER_STATUSES = {
   unreachable: ["Unreachable", "unknown", "bad"],
   dead: ["Declared dead", "error", "bad"],
 };
+/** @type {Record<API.Task["status"], string[]>} */
 const TASK_STATUSES = {
   waiting: ["Waiting", "clock", "quiet"],
   running: ["Running", "busy", "busy"],
@@ -89,14 +111,21 @@ const TASK_STATUSES = {
   failed: ["Failed", "error", "bad"],
   cancelled: ["Cancelled", "off", "quiet"],
 };
+/** @type {Record<API.Volume["status"], string[]>} */
 const STORAGE_STATUSES = {
   ready: ["Ready", "done", "good"],
   making: ["In progress", "busy", "busy"],
   resizing: ["Growing", "busy", "busy"],
   deleting: ["Being deleted", "busy", "busy"],
+  missing: ["Missing", "error", "bad"],
   failed: ["Failed", "error", "bad"],
 };
-/** Lists ask for the status of 10,000 machines at once, so each status is one object. */
+/**
+ * Lists ask for the status of 10,000 machines at once, so each status is one object.
+ * @template {string} Status
+ * @param {Record<Status, string[]>} statuses
+ * @returns {(status: Status) => Look}
+ */
 const look = (statuses) => {
   const known = new Map(Object.entries(statuses).map(([status, [word, symbol, tone]]) => [status, { word, symbol, tone }]));
   return (status) => known.get(status) ?? { word: status ?? "–", symbol: "unknown", tone: "quiet" };
@@ -107,14 +136,18 @@ export const storageStatus = look(STORAGE_STATUSES);
 const plainMachineStatus = look(MACHINE_STATUSES);
 const SHOULD_RUN = { word: "Off, waiting to start", symbol: "clock", tone: "warn" };
 
+/** @param {MachineState} machine */
 export const machineStatus = (machine) =>
   machine.status === "PoweredOff" && machine.blockedReason ? SHOULD_RUN : plainMachineStatus(machine.status);
-export const statusWord = (status) => plainMachineStatus(status).word;
 
-/** Whether somebody should look at a machine. */
+/**
+ * Whether somebody should look at a machine.
+ * @param {MachineState} machine
+ */
 export const needsAttention = (machine) =>
   machine.status === "Error" || machine.status === "Unknown" || Boolean(machine.blockedReason) || Boolean(machine.unmanagedDomains?.length);
 
+/** @type {{ [kind in API.Task["kind"]]?: string }} */
 const TASKS = {
   start: "Start",
   stop: "Stop",
@@ -127,6 +160,5 @@ const TASKS = {
   migrate: "Migrate",
   "change-device": "Change device",
 };
+/** @param {API.Task["kind"]} kind */
 export const taskWord = (kind) => TASKS[kind] ?? kind.replaceAll("-", " ").replace(/^./, (letter) => letter.toUpperCase());
-
-export const sentence = (text) => (text ? text.replace(/^./, (letter) => letter.toUpperCase()) : "");

@@ -5,13 +5,17 @@ import { readRoute, setQuery } from "../base/route.js";
 import { fullMoment, moment } from "../base/words.js";
 import { Icon } from "./icon.js";
 
-/** The heading of a screen. It gets the focus when the screen opens, so that screen readers announce it. */
+/**
+ * The heading of a screen. It gets the focus when the screen opens, so that screen readers announce it.
+ * @param {{ title: string, note?: Drawing, children: Drawing }} props
+ */
 export function Heading({ title, note, children }) {
+  /** @type {Ref<HTMLElement>} */
   const heading = useRef();
   useEffect(() => {
     document.title = `${title} · ovm`;
     if (document.activeElement !== document.body) return;
-    (document.querySelector("main [data-focus]") ?? heading.current).focus({ preventScroll: true });
+    /** @type {HTMLElement} */ (document.querySelector("main [data-focus]") ?? heading.current).focus({ preventScroll: true });
   }, [title]);
   return html`
     <header class="heading">
@@ -26,6 +30,7 @@ export function Heading({ title, note, children }) {
   `;
 }
 
+/** @param {{ icon?: string, children: Drawing, kind?: string }} props */
 export function Button({ icon, children, kind = "", ...rest }) {
   return html`
     <button type="button" class=${`button ${kind}`} ...${rest}>
@@ -35,13 +40,17 @@ export function Button({ icon, children, kind = "", ...rest }) {
   `;
 }
 
-/** A button with a symbol only. `label` is for screen readers and for the pointer. */
+/**
+ * A button with a symbol only. `label` is for screen readers and for the pointer.
+ * @param {{ icon: string, label: string, kind?: string }} props
+ */
 export const IconButton = ({ icon, label, kind = "", ...rest }) => html`
   <button type="button" class=${`icon-button ${kind}`} aria-label=${label} title=${label} ...${rest}>
     <${Icon} name=${icon} />
   </button>
 `;
 
+/** @param {{ at?: string }} props */
 export const Time = ({ at }) =>
   at ? html`
     <time datetime=${at} title=${fullMoment(at)}>
@@ -54,8 +63,12 @@ export const Time = ({ at }) =>
 /** The titles of these problems say only that something is wrong. The sentence with the cause is a better heading, if it is short. */
 const GENERAL = new Set(["bad-request", "unauthenticated", "bad-configuration", "conflict", "forbidden"]);
 
-/** Cause and remedy of a failure. It stays until somebody dismisses it. `isAnswer`: it answers a form, and must come into view. */
+/**
+ * Cause and remedy of a failure. It stays until somebody dismisses it. `isAnswer`: it answers a form, and must come into view.
+ * @param {{ problem?: Partial<Problem>, title?: string, onDismiss?: () => void, isAnswer?: boolean }} props
+ */
 export function ProblemBox({ problem, title, onDismiss, isAnswer }) {
+  /** @type {Ref<HTMLElement>} */
   const box = useRef();
   // The key Enter sends a long form while its end is outside the window.
   useLayoutEffect(() => {
@@ -87,7 +100,10 @@ export function ProblemBox({ problem, title, onDismiss, isAnswer }) {
   `;
 }
 
-/** What a screen shows instead of an empty list. Before the pool has answered, nobody knows whether the list is empty. */
+/**
+ * What a screen shows instead of an empty list. Before the pool has answered, nobody knows whether the list is empty.
+ * @param {{ icon?: string, title: string, children: Drawing }} props
+ */
 export function Empty({ icon = "pool", title, children }) {
   const view = usePool();
   if (!view.isComplete) return html`<div class="skeleton"></div>`;
@@ -100,6 +116,7 @@ export function Empty({ icon = "pool", title, children }) {
   `;
 }
 
+/** @param {{ permille?: number, label: string }} props */
 export const Progress = ({ permille, label }) => html`
   <div
     class="progress"
@@ -114,17 +131,20 @@ export const Progress = ({ permille, label }) => html`
   </div>
 `;
 
-/** Tabs that the URL remembers. `tabs`: { id: [title, component] }. */
+/**
+ * Tabs that the URL remembers. `tabs`: { id: [title, component] }.
+ * @param {{ tabs: Record<string, [string, Function]>, label: string }} props
+ */
 export function Tabs({ tabs, label, ...rest }) {
   const shown = readRoute().query.get("tab");
   const ids = Object.keys(tabs);
   const chosen = ids.includes(shown) ? shown : ids[0];
-  const move = (event) => {
+  const move = (/** @type {KeyboardEvent} */ event) => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (!step) return;
     const next = ids[(ids.indexOf(chosen) + step + ids.length) % ids.length];
     setQuery({ tab: next === ids[0] ? "" : next });
-    event.currentTarget.querySelector(`#tab-${next}`).focus();
+    document.getElementById(`tab-${next}`).focus();
   };
   const Content = tabs[chosen][1];
   return html`
@@ -149,7 +169,10 @@ export function Tabs({ tabs, label, ...rest }) {
   `;
 }
 
-/** Names and values, one pair a line. Pairs without a value are left out. */
+/**
+ * Names and values, one pair a line. Pairs without a value are left out.
+ * @param {{ facts: Array<[string, Drawing]> }} props
+ */
 export const Facts = ({ facts }) => html`
   <dl class="facts">
     ${facts
@@ -166,11 +189,13 @@ export const Facts = ({ facts }) => html`
 /** A fast stream must not cause a flood of requests. So a reading is repeated after this time at the earliest. */
 const SHORTEST_PAUSE = 1000;
 
+/** @type {Promise<unknown>} */
 let deletion = Promise.resolve();
 
 /**
  * Runs `work`, which deletes or renames the object of this screen and then opens another screen. Until then no reading begins: the pool may
  * already have changed the object, and the browser would report an error.
+ * @param {() => Promise<unknown>} work
  */
 export function leaveAfter(work) {
   const done = work();
@@ -182,9 +207,15 @@ export function leaveAfter(work) {
 /**
  * Reads something of the API that the stream does not have. Another `question` is sent at once.
  * Another `version` only means that the answer may have changed. The old value stays until the new one is there.
+ * @template Value
+ * @param {(signal: AbortSignal) => Promise<Value>} read
+ * @param {unknown} question
+ * @param {unknown} version
  */
 export function useReading(read, question, version = 0) {
-  const [state, set] = useState({});
+  /** @type {State<{ value?: Value, problem?: Problem }>} */
+  const [state, setState] = useState({});
+  /** @type {{ lastRead: number, read?: typeof read, wanted?: unknown, controller?: AbortController, timer?: number }} */
   const own = useRef({ lastRead: 0 }).current;
   own.read = read;
   own.wanted = version;
@@ -200,7 +231,7 @@ export function useReading(read, question, version = 0) {
     );
     if (controller.signal.aborted) return;
     own.controller = undefined;
-    set((old) => ({ ...old, problem: undefined, ...result }));
+    setState((old) => ({ ...old, problem: undefined, ...result }));
     if (at !== own.wanted) again();
   };
   const again = () => {
@@ -221,7 +252,10 @@ export function useReading(read, question, version = 0) {
   return state;
 }
 
-/** Loads the style sheet of a library while the component is there. */
+/**
+ * Loads the style sheet of a library while the component is there.
+ * @param {string} file
+ */
 export function useStyleSheet(file) {
   useLayoutEffect(() => {
     // With the digest in its address, the browser has the file in its cache.
@@ -232,6 +266,7 @@ export function useStyleSheet(file) {
   }, []);
 }
 
+/** @param {{ title?: Drawing, children: Drawing, actions?: Drawing, kind?: string }} props */
 export const Card = ({ title, children, actions, kind = "" }) => html`
   <section class=${`card ${kind}`}>
     ${title && html`

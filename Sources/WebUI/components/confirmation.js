@@ -5,12 +5,14 @@ import { count, digits } from "../base/words.js";
 import { FormDialog } from "./dialog.js";
 
 const MOST_NAMES = 200;
+/** @type {Record<string, [string, string, API.StopMachine]>} */
 const WAYS = {
   guest: ["Ask the guest to shut down", "It takes as long as it needs.", {}],
   timeout: ["Ask, and switch off after 60 seconds", "For guests that do not always answer.", { timeoutSeconds: 60 }],
   force: ["Switch off now", "Like pulling the plug. Data that was not written is lost.", { force: true }],
 };
 
+/** @param {{ names: string[] }} props */
 export const Names = ({ names }) => html`
   <ul class="names">
     ${names.slice(0, MOST_NAMES).map((name) => html`<li key=${name}>${name}</li>`)}
@@ -18,7 +20,10 @@ export const Names = ({ names }) => html`
   </ul>
 `;
 
-/** For an action whose question has fields of its own. All others use `attempt`. */
+/**
+ * For an action whose question has fields of its own. All others use `attempt`.
+ * @param {{ action: Action, names: string[], children: Drawing }} props
+ */
 export function Confirmation({ action, names, children, ...rest }) {
   const { word, noun, warning } = ACTIONS[action];
   const objects = names.length === 1 ? [noun, names[0]].filter(Boolean).join(" ") : count(names.length, noun || "machine");
@@ -46,23 +51,31 @@ const Ways = () => html`
   </fieldset>
 `;
 
+/** @typedef {{ action: Action, names: string[], run: (body?: API.StopMachine) => unknown, details?: Drawing }} Asking */
+
+/** @type {(question: Asking) => void} */
 let show;
 
 /**
  * Runs an action, after a question if the table of actions wants one. The question shows a problem that `run` throws.
- * @param run gets the body of the request, if the question has chosen one
- * @param options those of `mustConfirm`, and `details` for the question
+ * @param {Action} action
+ * @param {string[]} names
+ * @param {Asking["run"]} run gets the body of the request, if the question has chosen one
+ * @param {{ isOwnPage?: boolean, isGuess?: boolean, details?: Drawing }} options those of `mustConfirm`, and `details` for the question
  */
 export function attempt(action, names, run, options = {}) {
   if (mustConfirm(action, options)) show({ action, names, run, details: options.details });
   else run();
 }
 
-/** The place of the question of `attempt`. The question ends with its screen. */
+/**
+ * The place of the question of `attempt`. The question ends with its screen.
+ * @param {{ screen: string }} props
+ */
 export function Question({ screen }) {
-  const [question, set] = useState(null);
-  show = set;
-  useLayoutEffect(() => set(null), [screen]);
+  const [question, setQuestion] = useState(/** @type {Asking} */ (null));
+  show = setQuestion;
+  useLayoutEffect(() => setQuestion(null), [screen]);
   if (!question) return null;
   const { action, names, run, details } = question;
   return html`
@@ -70,7 +83,7 @@ export function Question({ screen }) {
       key=${`${action} ${names}`}
       action=${action}
       names=${names}
-      onClose=${() => set((shown) => (shown === question ? null : shown))}
+      onClose=${() => setQuestion((shown) => (shown === question ? null : shown))}
       onSubmit=${(form) => run(WAYS[form.get("way")]?.[2])}>
       ${ACTIONS[action].hasWays && html`<${Ways} />`}
       ${details}

@@ -3,20 +3,28 @@ import { exactSize, readSize, size } from "../base/words.js";
 import { Button, IconButton, ProblemBox } from "./basics.js";
 import { Icon } from "./icon.js";
 
-/** A window above the page. The browser keeps the focus in it, and Escape closes it. */
+/** @param {Element} place @param {string} selector */
+export const focusIn = (place, selector) => /** @type {HTMLElement} */ (place.querySelector(selector))?.focus();
+
+/**
+ * A window above the page. The browser keeps the focus in it, and Escape closes it.
+ * @param {{ title: string, onClose: () => void, children: Drawing, kind?: string }} props
+ */
 export function Dialog({ title, onClose, children, kind = "" }) {
+  /** @type {Ref<HTMLDialogElement>} */
   const dialog = useRef();
   // Before the browser paints: otherwise the first letters of a fast typist go to the page below.
   useLayoutEffect(() => {
-    const before = document.activeElement;
+    const before = /** @type {HTMLElement} */ (document.activeElement);
     // Meanwhile, a row of a list may have become the row of another machine.
+    /** @type {HTMLElement} */
     const row = before?.closest?.("[data-id]");
     const id = row?.dataset.id;
     dialog.current.showModal();
-    dialog.current.querySelector("[data-focus]")?.focus();
+    focusIn(dialog.current, "[data-focus]");
     return () => row?.dataset.id === id && before?.focus?.({ preventScroll: true });
   }, []);
-  const closeOutside = (event) => {
+  const closeOutside = (/** @type {MouseEvent} */ event) => {
     // A press on the scroll bar has the dialog itself as its target.
     const { left, right, top, bottom } = dialog.current.getBoundingClientRect();
     const isInside = event.clientX >= left && event.clientX <= right && event.clientY >= top && event.clientY <= bottom;
@@ -45,22 +53,36 @@ export function Dialog({ title, onClose, children, kind = "" }) {
   `;
 }
 
-/** The key that has opened a dialog must not answer it too. */
+/**
+ * The key that has opened a dialog must not answer it too.
+ * @param {On<KeyboardEvent>} event
+ */
 const ignoreHeldEnter = (event) => event.repeat && event.key === "Enter" && event.target.tagName !== "TEXTAREA" && event.preventDefault();
 
-/** Fields and one action. The dialog closes after success; a refusal is shown in it, and nothing that was typed is lost. */
+/**
+ * Fields and one action. The dialog closes after success; a refusal is shown in it, and nothing that was typed is lost.
+ * @param {object} props
+ * @param {string} props.title
+ * @param {string} props.action
+ * @param {string} [props.kind]
+ * @param {(form: FormData) => unknown} props.onSubmit
+ * @param {() => void} props.onClose
+ * @param {boolean} [props.isDisabled]
+ * @param {Drawing} props.children
+ */
 export function FormDialog({ title, action, kind = "primary", onSubmit, onClose, isDisabled, children }) {
-  const [state, set] = useState({});
-  const submit = async (event) => {
+  /** @type {State<Sending>} */
+  const [state, setState] = useState({});
+  const submit = async (/** @type {On<Event, HTMLFormElement>} */ event) => {
     event.preventDefault();
     if (state.isBusy || isDisabled) return;
-    set({ isBusy: true });
+    setState({ isBusy: true });
     try {
       const result = await onSubmit(new FormData(event.target));
       if (result !== false) onClose();
-      set({});
+      setState({});
     } catch (problem) {
-      set({ problem });
+      setState({ problem });
     }
   };
   return html`
@@ -84,6 +106,7 @@ let lastField = 0;
 /**
  * What a field begins with. Preact sets `value` and `checked` again whenever it draws, and in a busy pool it draws all the time. So a field
  * without a listener gets only its beginning, and keeps what people have typed.
+ * @param {{ value?: string | number, checked?: boolean, onInput?: Function, onChange?: Function }} props
  */
 function beginning({ value, checked, ...rest }) {
   if (rest.onInput || rest.onChange) return { value, checked, ...rest };
@@ -94,7 +117,11 @@ function beginning({ value, checked, ...rest }) {
   };
 }
 
-/** A field with its name above and help below. */
+/**
+ * A field with its name above and help below.
+ * @param {{ label: string, help?: string, children?: Drawing, options?: Array<string | string[]>, rows?: string,
+ *   value?: string | number }} props
+ */
 export function Field({ label, help, children, options, rows, ...given }) {
   const rest = beginning(given);
   const id = useRef(`field-${(lastField += 1)}`).current;
@@ -129,15 +156,24 @@ export function Field({ label, help, children, options, rows, ...given }) {
 
 /**
  * An amount of memory or disk space, which people type with its unit. The form gets MiB.
- * @param unit the unit of a number alone, `m` or `g`. Without it, people must type a unit.
- * @param onAmount gets the MiB while somebody types; undefined for a text without an amount
+ * `unit`: the unit of a number alone, `m` or `g`. Without it, people must type a unit.
+ * `onAmount` gets the MiB while somebody types; undefined for a text without an amount
+ * @param {object} props
+ * @param {string} props.name
+ * @param {number} [props.value]
+ * @param {string} [props.unit]
+ * @param {number} [props.least]
+ * @param {string} [props.help]
+ * @param {(mebibytes?: number) => void} [props.onAmount]
  */
 export function SizeField({ name, value, unit, least = 1, help, onAmount, ...rest }) {
-  const [text, type] = useState(value ? exactSize(value) : "");
+  const [text, setText] = useState(value ? exactSize(value) : "");
+  /** @type {Ref<HTMLElement>} */
   const field = useRef();
   const amount = readSize(text, unit);
   useLayoutEffect(() => {
     const isWrong = text.trim() && !(amount >= least);
+    /** @type {HTMLInputElement} */
     const input = field.current.querySelector("input:not([type=hidden])");
     input.setCustomValidity(isWrong ? `Type an amount such as 4 GB, at least ${size(least)}.` : "");
   }, [text]);
@@ -149,7 +185,7 @@ export function SizeField({ name, value, unit, least = 1, help, onAmount, ...res
         ...${rest}
         value=${text}
         onInput=${(event) => {
-          type(event.target.value);
+          setText(event.target.value);
           onAmount?.(readSize(event.target.value, unit));
         }}
         help=${[meaning, help].filter(Boolean).join(" ") || undefined}>
@@ -159,6 +195,7 @@ export function SizeField({ name, value, unit, least = 1, help, onAmount, ...res
   `;
 }
 
+/** @param {{ label: string, help?: string, value?: string, checked?: boolean }} props */
 export const Check = ({ label, help, value, ...rest }) => html`
   <label class="check">
     <input type="checkbox" value=${value} ...${beginning(rest)} />
@@ -169,39 +206,43 @@ export const Check = ({ label, help, value, ...rest }) => html`
   </label>
 `;
 
-/** A button that opens a list of further actions. `items`: [word, icon, action, kind, explanation]. */
+/**
+ * A button that opens a list of further actions.
+ * @param {{ label: string, icon?: string, items: MenuItem[], children?: Drawing }} props
+ */
 export function Menu({ label, icon = "more", items, children }) {
-  const [isOpen, open] = useState(false);
+  const [isOpen, setIsOpen] = useState(false);
+  /** @type {Ref<HTMLElement>} */
   const menu = useRef();
   useEffect(() => {
     if (!isOpen) return undefined;
-    menu.current.querySelector("[role=menuitem]")?.focus();
-    const close = (event) => !menu.current?.contains(event.target) && open(false);
+    focusIn(menu.current, "[role=menuitem]");
+    const close = (/** @type {On<MouseEvent>} */ event) => !menu.current?.contains(event.target) && setIsOpen(false);
     document.addEventListener("mousedown", close);
     return () => document.removeEventListener("mousedown", close);
   }, [isOpen]);
-  const move = (event) => {
+  const move = (/** @type {KeyboardEvent} */ event) => {
     const entries = [...menu.current.querySelectorAll("[role=menuitem]")];
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (event.key === "Escape") {
-      open(false);
+      setIsOpen(false);
       menu.current.querySelector("button").focus();
       event.stopPropagation();
     }
     if (!step || !isOpen) return;
     event.preventDefault();
-    entries[(entries.indexOf(document.activeElement) + step + entries.length) % entries.length].focus();
+    /** @type {HTMLElement} */ (entries[(entries.indexOf(document.activeElement) + step + entries.length) % entries.length]).focus();
   };
   const shown = items.filter(Boolean);
   if (!shown.length) return null;
   return html`
     <div class="menu" ref=${menu} onKeyDown=${move}>
       ${children ? html`
-        <${Button} icon=${icon} aria-haspopup="menu" aria-expanded=${isOpen} onClick=${() => open(!isOpen)}>
+        <${Button} icon=${icon} aria-haspopup="menu" aria-expanded=${isOpen} onClick=${() => setIsOpen(!isOpen)}>
           ${children}
         <//>
       ` : html`
-        <${IconButton} icon=${icon} label=${label} aria-haspopup="menu" aria-expanded=${isOpen} onClick=${() => open(!isOpen)} />
+        <${IconButton} icon=${icon} label=${label} aria-haspopup="menu" aria-expanded=${isOpen} onClick=${() => setIsOpen(!isOpen)} />
       `}
       ${isOpen && html`
         <div role="menu" aria-label=${label}>
@@ -212,7 +253,7 @@ export function Menu({ label, icon = "more", items, children }) {
               role="menuitem"
               class=${kind}
               onClick=${() => {
-                open(false);
+                setIsOpen(false);
                 run();
               }}>
               <${Icon} name=${symbol} />

@@ -5,6 +5,7 @@ import { PoolContext } from "../base/pool.js";
 import { Empty, ProblemBox, Time, useReading } from "./basics.js";
 import { Icon } from "./icon.js";
 
+/** @type {Record<string, string>} */
 const ICONS = {
   vm: "machines",
   server: "servers",
@@ -17,15 +18,23 @@ const ICONS = {
 };
 const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 
-/** "operator anna" is what the log has. People know the name. */
+/**
+ * "operator anna" is what the log has. People know the name.
+ * @param {string} principal
+ */
 const who = (principal) => principal.replace(/^operator /, "");
 
-/** An event never changes, and a busy pool draws its 500 events ten times in a second. Only midnight adds the date to its time. */
+/**
+ * An event never changes, and a busy pool draws its 500 events ten times in a second. Only midnight adds the date to its time.
+ * @extends {Component<{ event: API.Event, today: string }>}
+ */
 class EventRow extends Component {
+  /** @param {EventRow["props"]} props */
   shouldComponentUpdate({ event, today }) {
     return event.message !== this.props.event.message || today !== this.props.today;
   }
 
+  /** @param {EventRow["props"]} props */
   render({ event }) {
     return html`
       <li class=${BAD.test(event.kind) || /has the status Error/.test(event.message) ? "bad" : ""}>
@@ -45,7 +54,10 @@ class EventRow extends Component {
   }
 }
 
-/** At an earlier moment, the list ends with the events of that entry. */
+/**
+ * At an earlier moment, the list ends with the events of that entry.
+ * @param {{ query?: Query<"GET", "/events">, version: unknown, limit?: number }} props
+ */
 export function EventList({ query = {}, version, limit = 200 }) {
   const view = useContext(PoolContext);
   // The pool leaves out the events at the time `to`. Later entries can have the same time as the shown one.

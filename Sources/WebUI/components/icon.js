@@ -4,6 +4,7 @@ import { html } from "../base/preact.js";
 export const LOGO = new URL("../icon.svg", import.meta.url).pathname;
 
 // Our own symbols, drawn with lines on a field of 20 by 20.
+/** @type {Record<string, string>} */
 const PATHS = {
   running: "M7 5.2v9.6l7.5-4.8z",
   off: "M10 10m-5.5 0a5.5 5.5 0 1 0 11 0a5.5 5.5 0 1 0 -11 0",
@@ -48,7 +49,10 @@ const PATHS = {
 };
 const FILLED = new Set(["running", "stop"]);
 
-/** A symbol beside a word. It carries no meaning of its own, so that screen readers skip it. */
+/**
+ * A symbol beside a word. It carries no meaning of its own, so that screen readers skip it.
+ * @param {{ name: string, size?: number }} props
+ */
 export function Icon({ name, size = 18 }) {
   return html`
     <svg
@@ -62,7 +66,10 @@ export function Icon({ name, size = 18 }) {
   `;
 }
 
-/** A status as a symbol and a word. */
+/**
+ * A status as a symbol and a word.
+ * @param {{ status: Look, note?: Drawing }} props
+ */
 export const Status = ({ status, note }) => html`
   <span class=${`status ${status.tone}`}>
     <${Icon} name=${status.symbol} size=${16} />

@@ -18,8 +18,10 @@ export const SCREENS = [
   ["people", "People", "people"],
   ["settings", "Settings", "settings"],
 ];
+/** @param {Session} session */
 export const screensFor = (session) => SCREENS.filter(([path]) => path !== "storage" || session.features.includes("storage"));
 
+/** @param {{ view: PoolView }} props */
 function Connection({ view }) {
   if (view.isPast)
     return html`
@@ -57,7 +59,10 @@ function Connection({ view }) {
   `;
 }
 
-/** The moments in which the pages show an old state. Nothing disappears, and actions are off. */
+/**
+ * The moments in which the pages show an old state. Nothing disappears, and actions are off.
+ * @param {{ view: PoolView }} props
+ */
 function Difficulty({ view }) {
   if (view.isPast || view.connection === "loading") return null;
   if (view.connection === "lost") {
@@ -102,6 +107,7 @@ function Difficulty({ view }) {
   return null;
 }
 
+/** @param {{ children: Drawing, openPalette: (text: string) => void, onLogOut: () => void }} props */
 export function Layout({ children, openPalette, onLogOut }) {
   const view = usePool();
   const session = useSession();

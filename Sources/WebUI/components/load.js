@@ -18,11 +18,16 @@ const spareTime = () =>
     else setTimeout(begin);
   });
 
-/** Draws the answer `{ times: [seconds], processors: [0…1], memory: [0…1] }`. */
+/**
+ * Draws the answer `{ times: [seconds], processors: [0…1], memory: [0…1] }`.
+ * @param {{ usage: { times: number[], processors: number[], memory: number[] } }} props
+ */
 function Chart({ usage }) {
+  /** @type {Ref<HTMLElement>} */
   const place = useRef();
   useStyleSheet("uplot.css");
   useEffect(() => {
+    /** @type {import("../parts/uplot.js").uPlot} */
     let chart;
     const scheme = window.matchMedia("(prefers-color-scheme: dark)");
     const draw = () => chart?.redraw();
@@ -30,12 +35,13 @@ function Chart({ usage }) {
     Promise.all([import("../parts/uplot.js"), spareTime()]).then(([{ uPlot }]) => {
       if (!place.current) return;
       // A canvas does not know the colours of a style sheet, so the browser computes them.
-      const colour = (name) => () => {
+      const colour = (/** @type {string} */ name) => () => {
         place.current.style.color = `var(${name})`;
         const found = getComputedStyle(place.current).color;
         place.current.style.color = "";
         return found;
       };
+      /** @param {string} label @param {string} name @returns {import("../parts/uplot.js").Series} */
       const line = (label, name) => ({
         label,
         stroke: colour(name),
@@ -71,6 +77,7 @@ function Chart({ usage }) {
   return html`<div class="chart" ref=${place}></div>`;
 }
 
+/** @param {{ title: string, query?: Query<"GET", "/usage"> }} props */
 export function LoadCard({ title, query = {} }) {
   const { features } = useSession();
   const { value } = useReading(

@@ -10,13 +10,22 @@ import { Dialog } from "./dialog.js";
 import { Icon, Status } from "./icon.js";
 import { PlacementPicture } from "./picture.js";
 
-/** Runs an action on one machine, after a question if the action needs one. A problem is shown beside the machine. */
+/**
+ * Runs an action on one machine, after a question if the action needs one. A problem is shown beside the machine.
+ * @param {API.Machine} machine @param {MachineAction} action @param {{ isOwnPage?: boolean }} [options]
+ */
 export const attemptOn = (machine, action, options) => attempt(action, [machine.name], (body) => void act(machine, action, body), options);
 
-/** A request without an answer may have been carried out. */
+/**
+ * A request without an answer may have been carried out.
+ * @param {{ problem?: Problem }} asked
+ */
 const failureWord = ({ problem }) => (problem.type === "outcome-unknown" ? "not confirmed" : "failed");
 
-/** The status as the pool reports it, and what was requested meanwhile. */
+/**
+ * The status as the pool reports it, and what was requested meanwhile.
+ * @param {{ machine: API.Machine }} props
+ */
 export function MachineStatus({ machine }) {
   const asked = requestOf(machine);
   if (asked?.isWaiting) return html`<${Status} status=${{ word: `${asked.word} requested`, symbol: "busy", tone: "busy" }} />`;
@@ -32,7 +41,10 @@ export function MachineStatus({ machine }) {
   `;
 }
 
-/** The most likely action. */
+/**
+ * The most likely action.
+ * @param {{ machine: API.Machine, blockedReason?: string, tabindex: number }} props
+ */
 export function QuickAction({ machine, blockedReason, tabindex }) {
   const action = mainAction(machine);
   if (!action) return null;
@@ -52,6 +64,7 @@ export function QuickAction({ machine, blockedReason, tabindex }) {
   `;
 }
 
+/** @param {{ machine: API.Machine }} props */
 export const RequestProblem = ({ machine }) => {
   const asked = requestOf(machine);
   return asked?.problem ? html`
@@ -63,13 +76,16 @@ export const RequestProblem = ({ machine }) => {
   ` : null;
 };
 
-/** Shows where a machine can go, before it goes. */
+/**
+ * Shows where a machine can go, before it goes.
+ * @param {{ machine: API.Machine, onClose: () => void }} props
+ */
 export function MigrateDialog({ machine, onClose }) {
   const { value, problem } = useReading(
     (signal) => get(`/vms/${part(machine.name)}/migration`, undefined, signal),
     machine.server,
   );
-  const go = (server) => {
+  const go = (/** @type {string} */ server) => {
     act(machine, "migrate", { server });
     onClose();
   };

@@ -15,31 +15,44 @@ import { screensFor } from "./layout.js";
 
 const MOST = 12;
 
-/** Every word must occur. */
+/** @typedef {{ id: string, title: string, icon: string, run: () => unknown, note?: string, status?: Look }} Entry */
+
+/**
+ * Every word must occur.
+ * @param {string} text @param {string[]} words
+ */
 function matches(text, words) {
   const lower = text.toLowerCase();
   return words.every((word) => lower.includes(word));
 }
 
-/** The documents with these words in their names. The exact name comes first, then the names that begin with the text. */
+/**
+ * The documents with these words in their names. The exact name comes first, then the names that begin with the text.
+ * @template {{ name: string }} Item
+ * @param {Item[]} documents
+ * @param {string[]} words
+ */
 function search(documents, words) {
-  const rank = (name) => (name === words.join(" ") ? 0 : name.startsWith(words[0]) ? 1 : 2);
+  const rank = (/** @type {string} */ name) => (name === words.join(" ") ? 0 : name.startsWith(words[0]) ? 1 : 2);
   const ranks = Map.groupBy(documents.filter(({ name }) => matches(name, words)), ({ name }) => rank(name.toLowerCase()));
-  return [0, 1, 2].flatMap((number) => ranks.get(number) ?? []);
+  return /** @type {const} */ ([0, 1, 2]).flatMap((number) => ranks.get(number) ?? []);
 }
 
-/** The entries for a verb and a name. If a machine has exactly this name, no other machine is offered. */
+/**
+ * The entries for a verb and a name. If a machine has exactly this name, no other machine is offered.
+ * @param {MachineAction} verb @param {string} text @param {string[]} words @param {PoolView} view
+ */
 function commands(verb, text, words, view) {
   const { word, alias, icon } = ACTIONS[verb];
   const name = text.trim().split(/\s+/).slice(1).join(" ");
   const found = search(view.list("machines"), words.slice(1));
   const exact = view.named("machines", name) ?? found.find((machine) => machine.name.toLowerCase() === name.toLowerCase());
-  const open = (machine) => go(`/ui/vms/${part(machine.name)}`);
+  const open = (/** @type {API.Machine} */ machine) => go(`/ui/vms/${part(machine.name)}`);
   if (exact && !allows(exact, verb))
     return [{ id: `open ${exact.id}`, title: exact.name, icon: "machines", note: `${word} is not possible now`, run: () => open(exact) }];
   const isGuess = !exact || ![word.toLowerCase(), alias].includes(words[0]);
   return (exact ? [exact] : found.filter((machine) => allows(machine, verb)).slice(0, MOST)).map((machine) => {
-    const run = (body) => {
+    const run = (/** @type {ActionBody} */ body) => {
       act(machine, verb, body);
       open(machine);
     };
@@ -53,10 +66,13 @@ function commands(verb, text, words, view) {
   });
 }
 
+/** @param {string} text @param {PoolView} view @param {Session} session */
 function entriesFor(text, view, session) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
+  /** @type {Entry[]} */
   const entries = [];
-  const add = (entry) => entries.length < MOST && entries.push(entry);
+  const add = (/** @type {Entry} */ entry) => entries.length < MOST && entries.push(entry);
+  /** @type {Entry[]} */
   const screens = screensFor(session).map(([path, word, icon]) => ({
     id: `go ${path}`,
     title: word,
@@ -65,11 +81,15 @@ function entriesFor(text, view, session) {
     run: () => go(`/ui/${path}`),
   }));
   if (!words.length) return screens;
-  const verb = Object.keys(ACTIONS).find((action) => {
+  const verb = /** @type {MachineAction[]} */ (Object.keys(ACTIONS)).find((action) => {
     const { needs, word, alias } = ACTIONS[action];
     return needs && words.length > 1 && [word.toLowerCase(), alias].some((known) => known?.startsWith(words[0]));
   });
   if (verb && !view.blockedReason && mayAct(session, "user")) commands(verb, text, words, view).forEach(add);
+  /**
+   * @template {"servers" | "machines"} K
+   * @param {K} kind @param {string} path @param {string} icon @param {(document: Documents[K]) => Look} status
+   */
   const open = (kind, path, icon, status) => {
     for (const document of search(view.list(kind), words).slice(0, MOST))
       add({
@@ -92,22 +112,23 @@ function entriesFor(text, view, session) {
   return entries;
 }
 
+/** @param {{ onClose: () => void, start: string }} props */
 export function Palette({ onClose, start }) {
   const view = usePool();
   const session = useSession();
-  const [text, type] = useState(start);
-  const [position, move] = useState(0);
+  const [text, setText] = useState(start);
+  const [position, setPosition] = useState(0);
   const entries = entriesFor(text, view, session);
   const chosen = Math.min(position, entries.length - 1);
-  const run = (entry) => {
+  const run = (/** @type {Entry} */ entry) => {
     onClose();
     entry.run();
   };
-  const press = (event) => {
+  const press = (/** @type {KeyboardEvent} */ event) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
       event.preventDefault();
-      move((chosen + step + entries.length) % entries.length);
+      setPosition((chosen + step + entries.length) % entries.length);
     }
     if (event.key === "Enter" && entries[chosen]) {
       event.preventDefault();
@@ -130,8 +151,8 @@ export function Palette({ onClose, start }) {
           spellcheck=${false}
           value=${text}
           onInput=${(event) => {
-            type(event.target.value);
-            move(0);
+            setText(event.target.value);
+            setPosition(0);
           }}
           onKeyDown=${press}
         />
@@ -144,7 +165,7 @@ export function Palette({ onClose, start }) {
             role="option"
             id=${`palette-${index}`}
             aria-selected=${index === chosen}
-            onMouseMove=${() => index !== chosen && move(index)}
+            onMouseMove=${() => index !== chosen && setPosition(index)}
             onClick=${() => run(entry)}>
             <${Icon} name=${entry.icon} />
             <span>${entry.title}</span>

@@ -6,12 +6,22 @@ import { Icon } from "./icon.js";
 
 /** Below this share of a bar, a machine has no block of its own. */
 const SMALLEST = 0.018;
+/** @param {API.Machine} machine */
 const memory = (machine) => machine.requirements.memoryMiB;
+/** @type {Record<string, string>} */
+const RESOURCES = { memory: "memory", virtualCPUs: "virtual CPUs", network: "network", disk: "disk space" };
 const ORDER = ["bad", "warn", "busy", "held", "good", "quiet"];
 
-/** Large machines have their own blocks. Small ones of the same tone share one, so that a bar with hundreds stays readable. */
+/** @typedef {{ machine?: API.Machine, status: Look, memory: number, count: number }} Area */
+
+/**
+ * Large machines have their own blocks. Small ones of the same tone share one, so that a bar with hundreds stays readable.
+ * @param {API.Machine[]} machines @param {number} total
+ */
 function blocksOf(machines, total) {
+  /** @type {Area[]} */
   const blocks = [];
+  /** @type {Map<string, Area>} */
   const groups = new Map();
   for (const machine of machines) {
     const status = machineStatus(machine);
@@ -28,6 +38,7 @@ function blocksOf(machines, total) {
   return all.sort((a, b) => ORDER.indexOf(a.status.tone) - ORDER.indexOf(b.status.tone));
 }
 
+/** @param {{ block: Area, server: string }} props */
 function Block({ block, server }) {
   const style = { flexGrow: block.memory };
   const { machine, status } = block;
@@ -53,15 +64,23 @@ function Block({ block, server }) {
   `;
 }
 
-/** The memory of a server. `widest`: the memory of the largest server, which fills the whole width. */
+/**
+ * The memory of a server. `widest`: the memory of the largest server, which fills the whole width.
+ * @extends {Component<{ server: API.Server, machines: API.Machine[], widest: number }>}
+ */
 export class MemoryBar extends Component {
-  /** Most changes of a large pool concern other servers. */
+  /**
+   * Most changes of a large pool concern other servers.
+   * @param {MemoryBar["props"]} props
+   */
   shouldComponentUpdate({ server, machines, widest }) {
+    /** @param {API.Machine} machine @param {number} index */
     const isSame = (machine, index) => machine === this.props.machines[index];
     const { server: old, machines: before, widest: was } = this.props;
     return server !== old || widest !== was || machines.length !== before.length || !machines.every(isSame);
   }
 
+  /** @param {MemoryBar["props"]} props */
   render({ server, machines, widest }) {
     const total = server.capacity.memoryMiB || server.facts?.totalMemoryMiB || 1;
     const free = server.free.memoryMiB;
@@ -86,6 +105,11 @@ export class MemoryBar extends Component {
 /**
  * Where a machine could run, and why. Each server has a bar with the share that would stay free of its scarcest resource, or the reason
  * against it. `explanation`: an answer of /explain or /migration.
+ * @param {object} props
+ * @param {API.Explanation | API.MigrationCheck} props.explanation
+ * @param {(server: string) => void} [props.onChoose]
+ * @param {string} [props.chooseWord]
+ * @param {string} [props.bestWord]
  */
 export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord = "best" }) {
   return html`
@@ -94,7 +118,6 @@ export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord =
       ${explanation.servers.map((entry) => {
         const isChosen = entry.server === explanation.chosen;
         const scarcest = entry.shares && Object.entries(entry.shares).sort((a, b) => a[1] - b[1])[0];
-        const words = { memory: "memory", virtualCPUs: "virtual CPUs", network: "network", disk: "disk space" };
         return html`
           <li key=${entry.server} class=${isChosen ? "chosen" : entry.refusal ? "refused" : ""}>
             <div class="who">
@@ -109,7 +132,7 @@ export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord =
                 <div style=${{ width: `${100 - entry.score / 10000}%` }}></div>
               </div>
               <p>
-                ${Math.floor(entry.score / 10000)} % of its ${words[scarcest?.[0]] ?? "resources"} stays free
+                ${Math.floor(entry.score / 10000)} % of its ${RESOURCES[scarcest?.[0]] ?? "resources"} stays free
                 ${entry.brokenRules?.map((rule) => html`
                   <br />
                   ${rule.message}

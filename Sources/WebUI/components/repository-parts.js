@@ -7,29 +7,38 @@ import { Button, ProblemBox } from "./basics.js";
 import { attempt } from "./confirmation.js";
 import { Dialog, Field, FormDialog, Menu } from "./dialog.js";
 
-/** Loads a document when a dialog opens. Returns it, the problem, and functions that set them. */
+/**
+ * Loads a document when a dialog opens. Returns it, the problem, and functions that set them.
+ * @template Found
+ * @param {API.Repository} repository
+ * @param {() => Promise<Found>} load
+ */
 function useLoaded(repository, load) {
-  const [found, set] = useState(null);
-  const [problem, fail] = useState(null);
+  const [found, setFound] = /** @type {State<Found>} */ (useState(null));
+  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   // A browser cannot follow the answer that names another server.
   const remedy = `Open this page on a server that sees the repository: ${repository.servers.join(", ")}.`;
-  useEffect(() => void load().then(set, (error) => fail(error.status ? error : new Problem({ title: error.title, detail: remedy }))), []);
-  return { found, problem, set, fail };
+  const fail = (/** @type {Problem} */ error) => setProblem(error.status ? error : new Problem({ title: error.title, detail: remedy }));
+  useEffect(() => void load().then(setFound, fail), []);
+  return { found, problem, setFound, setProblem };
 }
 
-function BinDialog({ repository, path, onClose }) {
-  const { found, problem, fail } = useLoaded(repository, () => get(`${path}/bin`));
+/** @param {{ repository: API.Repository, onClose: () => void }} props */
+function BinDialog({ repository, onClose }) {
+  const { found, problem, setProblem } = useLoaded(repository, () => get(`/repositories/${part(repository.name)}/bin`));
+  /** @param {API.DeletedVolume} volume */
   const restore = ({ entry, name, kind }) => {
+    /** @type {API.CreateVolume} */
     const body = { name, kind: kind === "template-disk" ? "disk" : kind, repository: repository.name, restoreFrom: entry };
-    request("POST", "/volumes", { body }).then(onClose, fail);
+    request("POST", "/volumes", { body }).then(onClose, setProblem);
   };
   const empty = () => {
     onClose();
-    attempt("empty-bin", [repository.name], () => request("DELETE", `${path}/bin`));
+    attempt("empty-bin", [repository.name], () => request("DELETE", `/repositories/${part(repository.name)}/bin`));
   };
   return html`
     <${Dialog} title=${`Bin of ${repository.name}`} onClose=${onClose}>
-      <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
+      <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
       ${found && html`
         <p>${count(found.volumes.length, "deleted file")}. Each stays for a day, or until the repository is 95 % full.</p>
         <ul class="devices">
@@ -49,16 +58,17 @@ function BinDialog({ repository, path, onClose }) {
   `;
 }
 
-function AdoptionDialog({ repository, path, onClose }) {
-  const ask = (body) => request("POST", `${path}/adopt`, { body });
-  const { found, problem, set } = useLoaded(repository, () => ask({ dryRun: true }));
+/** @param {{ repository: API.Repository, onClose: () => void }} props */
+function AdoptionDialog({ repository, onClose }) {
+  const ask = (/** @type {API.AdoptRepository} */ body) => request("POST", `/repositories/${part(repository.name)}/adopt`, { body });
+  const { found, problem, setFound } = useLoaded(repository, () => ask({ dryRun: true }));
   const shown = found?.objects.filter((object) => object.status !== "present") ?? [];
   const adopt = async () => {
     // One request adopts only some objects.
     let [before, answer] = [Infinity, await ask({})];
     while (answer.remaining > 0 && answer.remaining < before) [before, answer] = [answer.remaining, await ask({})];
     const refused = answer.objects.find((object) => object.status === "left-out" && object.kind !== "file");
-    set(answer);
+    setFound(answer);
     if (refused) throw new Problem({ title: `${refused.name} was left out`, detail: refused.notes.join(" ") });
   };
   return html`
@@ -79,12 +89,15 @@ function AdoptionDialog({ repository, path, onClose }) {
   `;
 }
 
-const OvercommitDialog = ({ repository, path, onClose }) => html`
+/** @param {{ repository: API.Repository, onClose: () => void }} props */
+const OvercommitDialog = ({ repository, onClose }) => html`
   <${FormDialog}
     title=${`Overcommit limit of ${repository.name}`}
     action="Save"
     onClose=${onClose}
-    onSubmit=${(form) => request("PATCH", path, { body: { overcommitPercent: Number(form.get("percent")) } })}>
+    onSubmit=${(form) =>
+      request("PATCH", `/repositories/${part(repository.name)}`, { body: { overcommitPercent: Number(form.get("percent")) } })
+    }>
     <${Field}
       label="Sizes of all disks, in percent of the capacity"
       name="percent"
@@ -99,18 +112,20 @@ const OvercommitDialog = ({ repository, path, onClose }) => html`
   <//>
 `;
 
+/** @param {{ repository: API.Repository }} props */
 export function RepositoryMenu({ repository }) {
-  const [shown, open] = useState(null);
+  const [shown, setShown] = useState(/** @type {[Function]} */ (null));
   const session = useSession();
+  /** @type {MenuItem[]} */
   const items = [
-    ["Deleted disks", "trash", () => open([BinDialog])],
-    ["Overcommit limit", "edit", () => open([OvercommitDialog])],
-    mayAct(session, "administrator") && ["Adopt its content", "plus", () => open([AdoptionDialog])],
+    ["Deleted disks", "trash", () => setShown([BinDialog])],
+    ["Overcommit limit", "edit", () => setShown([OvercommitDialog])],
+    mayAct(session, "administrator") && ["Adopt its content", "plus", () => setShown([AdoptionDialog])],
   ];
   return html`
     <${Menu} label=${`Actions for ${repository.name}`} items=${items} />
     ${shown && html`
-      <${shown[0]} repository=${repository} path=${`/repositories/${part(repository.name)}`} onClose=${() => open(null)} />
+      <${shown[0]} repository=${repository} onClose=${() => setShown(null)} />
     `}
   `;
 }

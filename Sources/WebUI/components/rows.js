@@ -1,5 +1,6 @@
 // A table that draws only the rows in view. A pool can have 10,000 machines, and a whole table of them takes seconds.
 import { Component, html, useEffect, useLayoutEffect, useRef, useState } from "../base/preact.js";
+import { blur } from "../base/route.js";
 import { Icon } from "./icon.js";
 
 /** Rows above and below the window, so that fast scrolling shows no gaps. */
@@ -9,29 +10,36 @@ const SPARE_DELAY = 60;
 /** The distance from the top of the page to the first row, as it was last time. So a new table draws the right number of rows at once. */
 let usualTop = 230;
 
+/** @param {Listed} item */
+const idOf = (item) => item.id;
+
 function useNarrow() {
   const query = window.matchMedia("(max-width: 760px)");
-  const [isNarrow, set] = useState(query.matches);
+  const [isNarrow, setIsNarrow] = useState(query.matches);
   useEffect(() => {
-    const listener = () => set(query.matches);
+    const listener = () => setIsNarrow(query.matches);
     query.addEventListener("change", listener);
     return () => query.removeEventListener("change", listener);
   }, []);
   return isNarrow;
 }
 
-/** The first row to draw, and the one after the last. */
+/**
+ * The first row to draw, and the one after the last.
+ * @param {Ref<HTMLElement>} table @param {number} total @param {number} height
+ */
 function useWindowOfRows(table, total, height) {
-  const lastAbove = (bottom) => Math.max(1, Math.ceil(bottom / height));
-  const [range, set] = useState(() => [0, lastAbove(window.innerHeight - usualTop)]);
+  const lastAbove = (/** @type {number} */ bottom) => Math.max(1, Math.ceil(bottom / height));
+  const [range, setRange] = useState(() => [0, lastAbove(window.innerHeight - usualTop)]);
+  /** @type {Ref<number>} */
   const timer = useRef();
-  const measure = (withSpare) => {
+  const measure = (/** @type {boolean} */ withSpare) => {
     // The timer may run after the table has gone.
     if (!table.current) return;
     const { top } = table.current.getBoundingClientRect();
     usualTop = top + window.scrollY;
     const [first, last] = [Math.max(0, Math.floor(-top / height)), lastAbove(window.innerHeight - top)];
-    set((old) => {
+    setRange((old) => {
       if (!withSpare && first >= old[0] && last <= old[1]) return old;
       // After a long way all rows are new, and those in the window are enough for now.
       const spare = withSpare || (first < old[1] && last > old[0]) ? SPARE : 0;
@@ -59,6 +67,7 @@ function useWindowOfRows(table, total, height) {
 /**
  * Chooses the elements of the rows. A row that stays keeps its element. A new row gets the element of one that has left, because a browser
  * changes texts much faster than it creates elements. `former`: the numbers of the elements by the keys of their rows, from the top.
+ * @param {Map<number, number>} former @param {number[]} keys
  */
 function assignElements(former, keys) {
   const present = new Set(keys);
@@ -68,18 +77,33 @@ function assignElements(former, keys) {
 }
 
 /**
+ * @typedef {object} RowProperties
+ * @property {Listed} item
+ * @property {number} id
+ * @property {number} index
+ * @property {number} height
+ * @property {Column<Listed>[]} columns
+ * @property {boolean} isActive
+ * @property {boolean} [isChosen]
+ * @property {Ref<(index: number, event: MouseEvent) => void>} select
+ */
+
+/**
  * One row. It is drawn again only if something of it has changed, since most changes of a large pool concern others. Its cells are kept when
  * only the selection or the place has changed.
+ * @extends {Component<RowProperties>}
  */
 class Row extends Component {
+  /** @param {RowProperties} next */
   shouldComponentUpdate(next) {
     // The focus does not pass to another item.
-    if (next.id !== this.props.id && this.base.contains(document.activeElement)) document.activeElement.blur();
-    const isOther = (name) => next[name] !== this.props[name];
+    if (next.id !== this.props.id && this.base.contains(document.activeElement)) blur();
+    const isOther = (/** @type {keyof RowProperties} */ name) => next[name] !== this.props[name];
     if (["item", "columns", "revision", "isActive"].some(isOther)) this.cells = undefined;
     return Object.keys(next).some(isOther);
   }
 
+  /** @param {RowProperties} props @param {number} tabindex */
   drawCells({ item, columns }, tabindex) {
     return columns.map((column) => html`
       <div role="cell" key=${column.id} class=${`${column.kind ?? ""} cell-${column.id}`}>
@@ -88,6 +112,7 @@ class Row extends Component {
     `);
   }
 
+  /** @param {RowProperties} props */
   render({ item, id, index, height, isActive, isChosen, select }) {
     const tabindex = isActive ? 0 : -1;
     this.cells ??= this.drawCells(this.props, tabindex);
@@ -117,17 +142,26 @@ class Row extends Component {
 }
 
 /**
- * `columns`: { id, title, draw(item, tabindex), sort?, kind? }. The tab key reaches only the active row. What a column draws must have no
- * state of its own, because another item can get its elements.
- * `keyOf(item)` is a number or text that never changes.
+ * The drawing of a column must have no state of its own, because another item can get its elements.
  * `revision`: changes if the rows must be drawn again although their items are the same.
  * With `selection` and `onSelect`, each row has a box. The keys up and down move through the rows, and the space bar selects.
+ * @param {object} props
+ * @param {string} props.label
+ * @param {Listed[]} props.items
+ * @param {Column<Listed>[]} props.columns
+ * @param {string} [props.order]
+ * @param {(order: string) => void} [props.onOrder]
+ * @param {Set<number>} [props.selection]
+ * @param {(ids: Set<number>) => void} [props.onSelect]
+ * @param {unknown} [props.revision]
+ * @param {number} [props.rowHeight]
+ * @param {number} [props.narrowHeight]
+ * @param {string} props.layout
  */
 export function Rows({
   label,
   items,
   columns,
-  keyOf,
   order,
   onOrder,
   selection,
@@ -137,13 +171,14 @@ export function Rows({
   narrowHeight = 64,
   layout,
 }) {
+  /** @type {Ref<HTMLElement>} */
   const body = useRef();
   const height = useNarrow() ? narrowHeight : rowHeight;
   const [first, last] = useWindowOfRows(body, items.length, height);
   const [active, setActive] = useState(0);
   const lastClicked = useRef(0);
 
-  const focus = (index) => {
+  const focus = (/** @type {number} */ index) => {
     const target = Math.max(0, Math.min(items.length - 1, index));
     setActive(target);
     const top = body.current.getBoundingClientRect().top + target * height;
@@ -151,23 +186,25 @@ export function Rows({
     if (top + height > window.innerHeight - 20) window.scrollBy(0, top + height - window.innerHeight + 20);
     requestAnimationFrame(() =>
       requestAnimationFrame(() =>
-        body.current?.querySelector(`[data-row="${target}"] .cell-name a`)?.focus({ preventScroll: true }),
+        /** @type {HTMLElement} */ (body.current?.querySelector(`[data-row="${target}"] .cell-name a`))?.focus({ preventScroll: true }),
       ),
     );
   };
+  /** @param {number} index @param {MouseEvent | KeyboardEvent} event */
   const select = (index, event) => {
     const [from, to] = event.shiftKey ? [lastClicked.current, index].sort((a, b) => a - b) : [index, index];
-    const isOn = !selection.has(keyOf(items[index]));
+    const isOn = !selection.has(items[index].id);
     const next = new Set(selection);
-    for (const item of items.slice(from, to + 1)) isOn ? next.add(keyOf(item)) : next.delete(keyOf(item));
+    for (const item of items.slice(from, to + 1)) isOn ? next.add(item.id) : next.delete(item.id);
     lastClicked.current = index;
     onSelect(next);
   };
   const selectLatest = useRef();
   selectLatest.current = select;
-  const press = (event) => {
-    const index = Number(event.target.closest("[data-row]")?.dataset.row);
+  const press = (/** @type {On<KeyboardEvent>} */ event) => {
+    const index = Number(event.target.closest("[data-row]")?.getAttribute("data-row"));
     const page = Math.floor(window.innerHeight / height) - 4;
+    /** @type {Record<string, number>} */
     const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -items.length, End: items.length };
     if (steps[event.key]) {
       event.preventDefault();
@@ -179,9 +216,10 @@ export function Rows({
     }
   };
   // A click must not reach another item than the one that was pressed.
+  /** @type {Ref<string>} */
   const pressed = useRef();
-  const rowOf = (event) => event.target.closest("[data-row]")?.dataset.id;
-  const checkClick = (event) => {
+  const rowOf = (/** @type {On<Event>} */ event) => event.target.closest("[data-row]")?.getAttribute("data-id");
+  const checkClick = (/** @type {On<MouseEvent>} */ event) => {
     const isOther = event.detail > 0 && pressed.current !== undefined && rowOf(event) !== pressed.current;
     pressed.current = undefined;
     if (!isOther) return;
@@ -189,9 +227,9 @@ export function Rows({
     event.stopPropagation();
   };
   const isAll =
-    selection && items.length > 0 && selection.size >= items.length && items.every((item) => selection.has(keyOf(item)));
+    selection && items.length > 0 && selection.size >= items.length && items.every((item) => selection.has(item.id));
 
-  const head = (column) => {
+  const head = (/** @type {Column<Listed>} */ column) => {
     const direction = order?.replace("-", "") === column.id ? (order[0] === "-" ? "descending" : "ascending") : undefined;
     if (!column.sort)
       return html`
@@ -210,7 +248,7 @@ export function Rows({
   };
   const shown = items.slice(first, last);
   const elements = useRef(new Map());
-  elements.current = assignElements(elements.current, shown.map(keyOf));
+  elements.current = assignElements(elements.current, shown.map(idOf));
   return html`
     <div
       class=${`rows ${layout} ${selection ? "selectable" : ""}`}
@@ -225,7 +263,7 @@ export function Rows({
                 type="checkbox"
                 aria-label="Select all"
                 checked=${isAll}
-                onChange=${() => onSelect(isAll ? new Set() : new Set(items.map(keyOf)))}
+                onChange=${() => onSelect(isAll ? new Set() : new Set(items.map(idOf)))}
               />
             </div>
           `}
@@ -248,15 +286,15 @@ export function Rows({
           const index = first + offset;
           return html`
             <${Row}
-              key=${elements.current.get(keyOf(item))}
-              id=${keyOf(item)}
+              key=${elements.current.get(item.id)}
+              id=${item.id}
               item=${item}
               index=${index}
               height=${height}
               columns=${columns}
               revision=${revision}
               isActive=${index === active}
-              isChosen=${selection ? selection.has(keyOf(item)) : undefined}
+              isChosen=${selection ? selection.has(item.id) : undefined}
               select=${selectLatest}
             />
           `;

@@ -14,15 +14,19 @@ export function SliderButton() {
   return html`<${Button} icon="history" disabled=${!now.isComplete} onClick=${openSlider}>Go to an earlier moment<//>`;
 }
 
-/** A time as the field `datetime-local` has it: in the browser's time zone, and without the name of the zone. */
+/**
+ * A time as the field `datetime-local` has it: in the browser's time zone, and without the name of the zone.
+ * @param {string | number} time
+ */
 function localTime(time) {
   const date = new Date(time);
-  return new Date(date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
 
+/** @param {{ view: PoolView, first: number, onClose: () => void }} props */
 function TimeDialog({ view, first, onClose }) {
   const [shown] = useState(localTime(view.time ?? Date.now()));
-  const submit = async (form) => {
+  const submit = async (/** @type {Form} */ form) => {
     // The field has whole seconds, and people expect the events of that second too.
     const index = await indexAt(Date.parse(form.get("time")) + 999);
     if (!(index >= first))
@@ -49,12 +53,13 @@ function TimeDialog({ view, first, onClose }) {
 
 export function TimeBar() {
   const view = usePool();
-  const [isAsking, ask] = useState(false);
+  const [isAsking, setIsAsking] = useState(false);
   useChanges(now);
   const at = Number(readRoute().query.get("at"));
   if (!at) return null;
   const first = view.firstIndex ?? FOUNDING;
   const isShown = view.isPast && view.index === at;
+  /** @param {number} index @param {{ isSliding: boolean }} [options] */
   const move = (index, options) => setQuery({ at: String(Math.max(first, Math.min(now.index, index))) }, options);
   return html`
     <section class="time-bar" aria-label="Moment in time" aria-busy=${!isShown}>
@@ -78,11 +83,11 @@ export function TimeBar() {
         />
         <${IconButton} icon="right" label="One entry later" onClick=${() => move(at + 1)} />
       </div>
-      <${Button} onClick=${() => ask(true)}>Go to a time<//>
+      <${Button} onClick=${() => setIsAsking(true)}>Go to a time<//>
       <${Button} kind="primary" onClick=${() => setQuery({ at: "" })}>
         Back to now
       <//>
     </section>
-    ${isAsking && html`<${TimeDialog} view=${view} first=${first} onClose=${() => ask(false)} />`}
+    ${isAsking && html`<${TimeDialog} view=${view} first=${first} onClose=${() => setIsAsking(false)} />`}
   `;
 }

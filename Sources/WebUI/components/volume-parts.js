@@ -4,6 +4,7 @@ import { part, request } from "../base/api.js";
 import { size } from "../base/words.js";
 import { Field, FormDialog, SizeField } from "./dialog.js";
 
+/** @param {{ volume: API.Volume, onClose: () => void }} props */
 export const LargerDialog = ({ volume, onClose }) => html`
   <${FormDialog}
     title=${`Make ${volume.name} larger`}
@@ -23,7 +24,10 @@ export const LargerDialog = ({ volume, onClose }) => html`
   <//>
 `;
 
-/** Makes a template from a machine. With several `machines`, people choose one. */
+/**
+ * Makes a template from a machine. With several `machines`, people choose one.
+ * @param {{ machines: API.Machine[], onCreated?: () => void, onClose: () => void }} props
+ */
 export const TemplateDialog = ({ machines, onCreated, onClose }) => html`
   <${FormDialog}
     title=${machines.length === 1 ? `Make a template from ${machines[0].name}` : "Template from a machine"}

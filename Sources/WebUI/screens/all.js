@@ -13,6 +13,7 @@ import { StorageScreen } from "./storage.js";
 import { TasksScreen } from "./tasks.js";
 import { ConsoleScreen, DisplayScreen } from "./windows.js";
 
+/** @type {Map<string, Function>} */
 const LISTS = new Map([
   ["vms", MachinesScreen],
   ["servers", ServersScreen],
@@ -25,13 +26,17 @@ const LISTS = new Map([
 ]);
 
 /** The lists that a screen needs at an earlier moment, beside servers, machines and rules. */
-export const EXTRAS = new Map([
+export const EXTRAS = new Map(/** @type {Array<[Function, Kind[]]>} */ ([
   [PoolScreen, ["repositories"]],
   [MachineScreen, ["volumes", "tasks"]],
   [StorageScreen, ["repositories", "volumes", "templates"]],
   [TasksScreen, ["tasks", "volumes"]],
-]);
+]));
 
+/**
+ * @param {string[]} path
+ * @returns {{ Screen?: Function, isFullWindow?: boolean, name?: string }}
+ */
 export function screenAt([kind, name, window]) {
   if (!kind) return { Screen: PoolScreen };
   if (!name) return { Screen: LISTS.get(kind) };

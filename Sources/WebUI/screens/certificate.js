@@ -5,7 +5,9 @@ import { Button, Card, Facts, Time, useReading } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Field, FormDialog } from "../components/dialog.js";
 
+/** @param {{ onClose: () => void }} props */
 function CertificateDialog({ onClose }) {
+  /** @param {Form} form */
   const submit = (form) => request("PUT", "/pool/certificate", { body: { chain: form.get("chain"), privateKey: form.get("key") } });
   return html`
     <${FormDialog} title="Certificate of your organisation" action="Use it" onClose=${onClose} onSubmit=${submit}>
@@ -15,8 +17,9 @@ function CertificateDialog({ onClose }) {
   `;
 }
 
+/** @param {{ canAct: boolean, index: number }} props */
 export function CertificateCard({ canAct, index }) {
-  const [isSetting, set] = useState(false);
+  const [isSetting, setIsSetting] = useState(false);
   const { value: authority } = useReading((signal) => get("/pool/authority", { consistency: "stale" }, signal), 0);
   const { value: own } = useReading((signal) => get("/pool/certificate", { consistency: "stale" }, signal), "certificate", index);
   const names = own?.names.join(", ");
@@ -26,7 +29,7 @@ export function CertificateCard({ canAct, index }) {
       title="Certificate"
       actions=${
         canAct && html`
-          <${Button} kind="small" onClick=${() => set(true)}>${names ? "Replace" : "Use your own"}<//>
+          <${Button} kind="small" onClick=${() => setIsSetting(true)}>${names ? "Replace" : "Use your own"}<//>
           ${names && html`<${Button} kind="small" onClick=${remove}>Remove<//>`}
         `
       }>
@@ -43,7 +46,7 @@ export function CertificateCard({ canAct, index }) {
       <p class="note">
         <a href="/ui/licences">Licences</a>
       </p>
-      ${isSetting && html`<${CertificateDialog} onClose=${() => set(false)} />`}
+      ${isSetting && html`<${CertificateDialog} onClose=${() => setIsSetting(false)} />`}
     <//>
   `;
 }

@@ -1,5 +1,5 @@
 // Who did what, when and why. Two moments can be compared.
-import { html, useState } from "../base/preact.js";
+import { html } from "../base/preact.js";
 import { get } from "../base/api.js";
 import { now, usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
@@ -23,6 +23,7 @@ const KINDS = [
   ["token/", "Join tokens"],
 ];
 
+/** @param {{ view: PoolView }} props */
 function Events({ view }) {
   const { query } = readRoute();
   const [object, principal] = [query.get("object") ?? "", query.get("by") ?? ""];
@@ -57,20 +58,18 @@ function Events({ view }) {
 
 const CHANGES = { added: ["plus", "good"], removed: ["close", "bad"], changed: ["edit", "busy"] };
 
+/** @param {{ view: PoolView }} props */
 function Compare({ view }) {
   const { query } = readRoute();
-  const [problem, fail] = useState(null);
   const to = Number(query.get("to")) || view.index;
   const from = Number(query.get("from")) || Math.max(1, to - 20);
-  const { value, problem: refusal } = useReading(
+  const { value, problem } = useReading(
     async (signal) => (view.index ? get("/pool/diff", { from, to }, signal) : undefined),
     `${query.get("from")} ${query.get("to")}`,
     `${from} ${to}`,
   );
-  const set = (name) => (event) => {
-    fail(null);
-    setQuery({ [name]: event.target.value });
-  };
+  /** @param {string} name */
+  const set = (name) => (/** @type {On<Event, HTMLInputElement>} */ event) => setQuery({ [name]: event.target.value });
   return html`
     <div class="filters compare">
       <label>
@@ -85,7 +84,7 @@ function Compare({ view }) {
         </span>
       `}
     </div>
-    <${ProblemBox} problem=${refusal ?? problem} />
+    <${ProblemBox} problem=${problem} />
     ${value?.objects.map((object) => html`
       <${Card}
         key=${`${object.kind} ${object.name}`}

@@ -1,24 +1,27 @@
 import { html, useEffect, useRef, useState } from "../base/preact.js";
 import { logIn } from "../base/session.js";
 import { ProblemBox } from "../components/basics.js";
-import { Field } from "../components/dialog.js";
+import { Field, focusIn } from "../components/dialog.js";
 import { LOGO } from "../components/icon.js";
 
+/** @param {{ session: Session, onLogIn: (session: Session) => void }} props */
 export function LoginScreen({ session, onLogIn }) {
-  const [way, choose] = useState("password");
-  const [state, set] = useState({});
+  const [way, setWay] = useState("password");
+  /** @type {State<Sending>} */
+  const [state, setState] = useState({});
+  /** @type {Ref<HTMLElement>} */
   const form = useRef();
-  useEffect(() => form.current.querySelector("[data-focus]").focus(), [way]);
-  const submit = async (event) => {
+  useEffect(() => focusIn(form.current, "[data-focus]"), [way]);
+  const submit = async (/** @type {On<Event, HTMLFormElement>} */ event) => {
     event.preventDefault();
-    const fields = Object.fromEntries(new FormData(event.target));
-    set({ isBusy: true });
+    const fields = /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(event.target)));
+    setState({ isBusy: true });
     try {
       onLogIn(
         await logIn(way === "password" ? { name: fields.name, password: fields.password } : { token: fields.token.trim() }),
       );
     } catch (problem) {
-      set({ problem });
+      setState({ problem });
     }
   };
   const other = way === "password" ? "token" : "password";
@@ -59,8 +62,8 @@ export function LoginScreen({ session, onLogIn }) {
           type="button"
           class="quiet-link"
           onClick=${() => {
-            choose(other);
-            set({});
+            setWay(other);
+            setState({});
           }}>
           Use a ${other} instead
         </button>

@@ -7,7 +7,10 @@ import { Button, Card, Facts, ProblemBox } from "../components/basics.js";
 import { Check, Field, FormDialog, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
 
-/** What Xen calls `destroy` only ends the machine. Its disks stay. */
+/**
+ * What Xen calls `destroy` only ends the machine. Its disks stay.
+ * @type {{ [action in API.Requirements["onCrash"]]?: string }}
+ */
 const CRASH_ACTIONS = {
   destroy: "It is switched off",
   restart: "It starts again",
@@ -16,6 +19,7 @@ const CRASH_ACTIONS = {
   "coredump-restart": "Its memory is stored, then it starts again",
 };
 
+/** @param {{ machine: API.Machine, onClose: () => void }} props */
 function SizeDialog({ machine, onClose }) {
   const { memoryMiB, virtualCPUs, maximumMemoryMiB, maximumVirtualCPUs } = machine.requirements;
   const isOff = machine.status === "PoweredOff";
@@ -25,13 +29,11 @@ function SizeDialog({ machine, onClose }) {
       action="Change"
       onClose=${onClose}
       onSubmit=${(form) =>
-        change(machine, "Change", "PATCH", "", {
-          body: {
-            memoryMiB: Number(form.get("memory")),
-            virtualCPUs: Number(form.get("cpus")),
-            ...(form.has("force") && { force: true }),
-          },
-        })
+        change(machine, "Change", () =>
+          request("PATCH", `/vms/${part(machine.name)}`, {
+            body: { memoryMiB: Number(form.get("memory")), virtualCPUs: Number(form.get("cpus")), force: form.has("force") || undefined },
+          }),
+        )
       }>
       <${SizeField}
         label="Memory"
@@ -64,30 +66,30 @@ function SizeDialog({ machine, onClose }) {
 /**
  * The vm.cfg. Without own changes, the text follows the pool. With them, it stays, and a change by others is shown beside it. The pool
  * refuses a text that was written for another version.
+ * @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props
  */
 function Text({ machine, detail, canAct }) {
-  const [text, edit] = useState(null);
-  const [problem, fail] = useState(null);
+  const [text, setText] = useState(/** @type {{ text: string, version: string, former: string }} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   const canEdit = canAct && machine.status === "PoweredOff" && machine.operations.includes("change-devices");
   const present = detail && { text: detail.configuration, version: detail.configurationVersion };
   const isChanged = text && text.text !== text.former;
   const isOld = isChanged && present && present.version !== text.version && present.text !== text.text;
   const load = () => {
-    edit({ ...present, former: present.text });
-    fail(null);
+    setText({ ...present, former: present.text });
+    setProblem(null);
   };
   const end = () => {
-    edit(null);
-    fail(null);
+    setText(null);
+    setProblem(null);
   };
   const save = async () => {
     if (!isChanged) return end();
     try {
-      const body = { configuration: text.text, configurationVersion: text.version };
-      await request("PATCH", `/vms/${part(machine.name)}`, { body });
+      await request("PATCH", `/vms/${part(machine.name)}`, { body: { configuration: text.text, configurationVersion: text.version } });
       return end();
     } catch (error) {
-      return fail(error);
+      return setProblem(error);
     }
   };
   return html`
@@ -124,7 +126,7 @@ function Text({ machine, detail, canAct }) {
             <${Button} kind="small" onClick=${load}>
               Use the text of the pool
             <//>${" "}
-            <${Button} kind="small" onClick=${() => edit({ ...text, version: present.version })}>
+            <${Button} kind="small" onClick=${() => setText({ ...text, version: present.version })}>
               Keep my text
             <//>
           </div>
@@ -138,7 +140,7 @@ function Text({ machine, detail, canAct }) {
           spellcheck=${false}
           value=${isChanged ? text.text : (present?.text ?? text.text)}
           onInput=${(event) =>
-            edit({ ...(isChanged || !present ? text : { ...present, former: present.text }), text: event.target.value })
+            setText({ ...(isChanged || !present ? text : { ...present, former: present.text }), text: event.target.value })
           }></textarea>
       ` : html`
         <pre class="code" tabindex="0" aria-label="vm.cfg">
@@ -155,8 +157,9 @@ function Text({ machine, detail, canAct }) {
   `;
 }
 
+/** @param {{ machine: API.Machine, detail?: API.Machine, canAct: boolean }} props */
 export function Configuration({ machine, detail, canAct }) {
-  const [isSizing, resize] = useState(false);
+  const [isSizing, setIsSizing] = useState(false);
   const { requirements } = machine;
   return html`
     <div class="columns wide-first">
@@ -165,7 +168,7 @@ export function Configuration({ machine, detail, canAct }) {
         title="Size"
         actions=${
           canAct && machine.operations.includes("resize") && html`
-            <${Button} kind="small" onClick=${() => resize(true)}>
+            <${Button} kind="small" onClick=${() => setIsSizing(true)}>
               Change
             <//>
           `
@@ -181,6 +184,6 @@ export function Configuration({ machine, detail, canAct }) {
         />
       <//>
     </div>
-    ${isSizing && html`<${SizeDialog} machine=${machine} onClose=${() => resize(false)} />`}
+    ${isSizing && html`<${SizeDialog} machine=${machine} onClose=${() => setIsSizing(false)} />`}
   `;
 }

@@ -10,6 +10,7 @@ import { Field, FormDialog, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
 import { LargerDialog } from "../components/volume-parts.js";
 
+/** @param {{ icon: string, name: string, about: string, children: Drawing }} props */
 const Device = ({ icon, name, about, children }) => html`
   <li>
     <${Icon} name=${icon} />
@@ -25,9 +26,10 @@ const NEW = "new";
 
 /**
  * A file of the pool's storage, or any other path on the server. `newLabel`: offers a new disk too, and the form then gets its name and size.
+ * @param {{ label: string, volumes: API.Volume[], otherLabel: string, newLabel?: string, newName?: string, placeholder: string }} props
  */
 function PathField({ label, volumes, otherLabel, newLabel, newName, placeholder }) {
-  const [chosen, choose] = useState(volumes[0]?.path ?? (newLabel ? NEW : ""));
+  const [chosen, setChosen] = useState(volumes[0]?.path ?? (newLabel ? NEW : ""));
   const isNew = newLabel && chosen === NEW;
   // Somebody else may take the chosen file meanwhile.
   const path = volumes.some((volume) => volume.path === chosen) ? chosen : "";
@@ -39,7 +41,7 @@ function PathField({ label, volumes, otherLabel, newLabel, newName, placeholder 
         value=${isNew ? NEW : path}
         data-focus
         options=${[...(newLabel ? [[NEW, newLabel]] : []), ...files, ["", otherLabel]]}
-        onChange=${(event) => choose(event.target.value)}
+        onChange=${(event) => setChosen(event.target.value)}
       />
     `}
     ${isNew && html`
@@ -61,14 +63,20 @@ function PathField({ label, volumes, otherLabel, newLabel, newName, placeholder 
   `;
 }
 
-/** The first free name: xvda, xvdb and so on. A guest may see xvda and hda as the same disk. */
+/**
+ * The first free name: xvda, xvdb and so on. A guest may see xvda and hda as the same disk.
+ * @param {Partial<API.MachineDisk>[]} disks
+ */
 function freeDevice(disks) {
   const used = disks.map((disk) => disk.device?.replace(/^(xvd|hd|sd|vd)/, "")[0]);
   const letter = [..."abcdefghijklmnopqrstuvwxyz"].find((candidate) => !used.includes(candidate));
   return letter ? `xvd${letter}` : "";
 }
 
-/** The first name that no volume has: web01-data, web01-data-2 and so on. */
+/**
+ * The first name that no volume has: web01-data, web01-data-2 and so on.
+ * @param {PoolView} view @param {string} name
+ */
 function freeName(view, name) {
   for (let number = 1; ; number += 1) {
     const own = number === 1 ? name : `${name}-${number}`;
@@ -76,7 +84,10 @@ function freeName(view, name) {
   }
 }
 
-/** Makes an empty disk, and returns its path as soon as a machine can have it. */
+/**
+ * Makes an empty disk, and returns its path as soon as a machine can have it.
+ * @param {string} name @param {number} sizeMiB
+ */
 async function makeDisk(name, sizeMiB) {
   let volume = await request("POST", "/volumes", { body: { name, sizeMiB } });
   while (volume.status === "making") {
@@ -87,8 +98,10 @@ async function makeDisk(name, sizeMiB) {
   return volume.path;
 }
 
+/** @param {{ kind: string, machine: API.Machine, disks: Partial<API.MachineDisk>[], view: PoolView, onClose: () => void }} props */
 function AttachDialog({ kind, machine, disks, view, onClose }) {
   const hasStorage = useSession().features.includes("storage");
+  /** @param {API.Volume["kind"]} type */
   const ready = (type) => view.list("volumes").filter((volume) => volume.kind === type && volume.status === "ready");
   const bridges = [
     ...new Set(view.list("servers").flatMap((server) => server.facts?.bridges.map((bridge) => bridge.name) ?? [])),
@@ -102,7 +115,8 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
         onSubmit=${async (form) => {
           const device = form.get("device");
           const path = form.get("path") ?? (await makeDisk(form.get("name"), Number(form.get("size"))));
-          await change(machine, "Attach", "POST", "/disks", { body: { disk: `${path},raw,${device},${form.get("access")}` } });
+          const disk = `${path},raw,${device},${form.get("access")}`;
+          await change(machine, "Attach", () => request("POST", `/vms/${part(machine.name)}/disks`, { body: { disk } }));
         }}>
         <${PathField}
           label="Disk"
@@ -139,7 +153,9 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
         action="Attach"
         onClose=${onClose}
         onSubmit=${(form) =>
-          change(machine, "Attach", "POST", "/interfaces", { body: { interface: `bridge=${form.get("bridge")}` } })
+          change(machine, "Attach", () =>
+            request("POST", `/vms/${part(machine.name)}/interfaces`, { body: { interface: `bridge=${form.get("bridge")}` } }),
+          )
         }>
         <${Field}
           label="Bridge"
@@ -157,7 +173,11 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
       title=${`Insert a CD into ${kind}`}
       action="Insert"
       onClose=${onClose}
-      onSubmit=${(form) => change(machine, "Insert", "PUT", `/cds/${part(kind)}`, { body: { path: form.get("path") } })}>
+      onSubmit=${(form) =>
+        change(machine, "Insert", () =>
+          request("PUT", `/vms/${part(machine.name)}/cds/${part(kind)}`, { body: { path: form.get("path") } }),
+        )
+      }>
       <${PathField}
         label="ISO file"
         volumes=${ready("iso")}
@@ -168,14 +188,19 @@ function AttachDialog({ kind, machine, disks, view, onClose }) {
   `;
 }
 
-/** A click on the wrong device would take a running guest its system disk. So the page asks first. */
+/** @typedef {{ name: string, about: string, path: "/vms/{}/disks/{}" | "/vms/{}/interfaces/{}" }} Leaving */
+
+/**
+ * A click on the wrong device would take a running guest its system disk. So the page asks first.
+ * @param {{ device: Leaving, machine: API.Machine, onClose: () => void }} props
+ */
 function DetachDialog({ device, machine, onClose }) {
   return html`
     <${Confirmation}
       action="detach"
       names=${[`${device.name} from ${machine.name}`]}
       onClose=${onClose}
-      onSubmit=${() => change(machine, "Detach", "DELETE", `/${device.place}`)}>
+      onSubmit=${() => change(machine, "Detach", () => request("DELETE", device.path))}>
       <p>
         ${machine.status === "PoweredOff" ? "" : "The machine is on. Its programs may fail without this device. "}
         ${device.about}
@@ -184,14 +209,16 @@ function DetachDialog({ device, machine, onClose }) {
   `;
 }
 
+/** @param {{ machine: API.Machine, canAct: boolean, isPast: boolean }} props */
 function Tags({ machine, canAct, isPast }) {
-  const path = `/vms/${part(machine.name)}/tags`;
-  const [isAdding, add] = useState(false);
+  const path = /** @type {const} */ (`/vms/${part(machine.name)}/tags`);
+  const [isAdding, setIsAdding] = useState(false);
   const { value } = useReading(
-    async (signal) => (isPast ? { tags: [] } : get(path, { consistency: "stale" }, signal)),
+    async (signal) => (isPast ? undefined : get(path, { consistency: "stale" }, signal)),
     `${machine.id} ${isAdding}`,
     machine,
   );
+  /** @param {API.Tag} tag */
   const remove = ({ key }) =>
     attempt("delete-tag", [`${key} of ${machine.name}`], () => ask(machine, "Delete tag", () => request("DELETE", `${path}/${part(key)}`)));
   return html`
@@ -199,7 +226,7 @@ function Tags({ machine, canAct, isPast }) {
       title="Tags"
       actions=${
         canAct && html`
-          <${Button} kind="small" icon="plus" onClick=${() => add(true)}>
+          <${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>
             Add
           <//>
         `
@@ -231,7 +258,7 @@ function Tags({ machine, canAct, isPast }) {
         <${FormDialog}
           title="Add a tag"
           action="Add"
-          onClose=${() => add(false)}
+          onClose=${() => setIsAdding(false)}
           onSubmit=${(form) => request("PUT", `${path}/${part(form.get("key"))}`, { body: form.get("value") })}>
           <${Field} label="Key" name="key" required data-focus placeholder="stage" />
           <${Field} label="Value" name="value" placeholder="production" />
@@ -241,15 +268,20 @@ function Tags({ machine, canAct, isPast }) {
   `;
 }
 
+/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
 export function Devices({ machine, detail, view, canAct }) {
-  const [attaching, attach] = useState(null);
-  const [leaving, detach] = useState(null);
-  const [growing, grow] = useState(null);
+  const [attaching, setAttaching] = useState(/** @type {string} */ (null));
+  const [leaving, setLeaving] = useState(/** @type {Leaving} */ (null));
+  const [growing, setGrowing] = useState(/** @type {API.Volume} */ (null));
   const canChange = canAct && machine.operations.includes("change-devices");
-  const eject = (drive) =>
-    attempt("eject", [drive], () => changeAtOnce(machine, "Eject", "DELETE", `/cds/${part(drive)}`), { isOwnPage: true });
+  const eject = (/** @type {string} */ drive) => {
+    const send = () => request("DELETE", `/vms/${part(machine.name)}/cds/${part(drive)}`);
+    attempt("eject", [drive], () => changeAtOnce(machine, "Eject", send), { isOwnPage: true });
+  };
   // Only the whole document names the devices. Without it, the page shows what the machine needs, and can detach nothing.
+  /** @type {Partial<API.MachineDisk>[]} */
   const disks = detail?.disks ?? machine.requirements.diskPaths.map((path) => ({ path }));
+  /** @type {Partial<API.MachineInterface>[]} */
   const interfaces = detail?.interfaces ?? machine.requirements.interfaces;
   return html`
     <div class="columns">
@@ -257,7 +289,7 @@ export function Devices({ machine, detail, view, canAct }) {
         title="Disks"
         actions=${
           canChange && html`
-            <${Button} kind="small" icon="plus" onClick=${() => attach("disk")}>
+            <${Button} kind="small" icon="plus" onClick=${() => setAttaching("disk")}>
               Attach
             <//>
           `
@@ -274,12 +306,12 @@ export function Devices({ machine, detail, view, canAct }) {
               ${canChange && disk.device && disk.isCDROM && html`
                 <${Button}
                   kind="small"
-                  onClick=${() => (disk.path ? eject(disk.device) : attach(disk.device))}>
+                  onClick=${() => (disk.path ? eject(disk.device) : setAttaching(disk.device))}>
                   ${disk.path ? "Eject" : "Insert"}
                 <//>
               `}
               ${canAct && disk.volume?.kind === "disk" && html`
-                <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => grow(disk.volume)}>
+                <${Button} kind="small" disabled=${disk.volume.status !== "ready"} onClick=${() => setGrowing(disk.volume)}>
                   Make it larger
                 <//>
               `}
@@ -288,9 +320,9 @@ export function Devices({ machine, detail, view, canAct }) {
                   icon="close"
                   label=${`Detach ${disk.device}`}
                   onClick=${() =>
-                    detach({
+                    setLeaving({
                       name: disk.device,
-                      place: `disks/${part(disk.device)}`,
+                      path: `/vms/${part(machine.name)}/disks/${part(disk.device)}`,
                       about: `${disk.volume ? `The disk ${disk.volume.name}` : `The file ${disk.path}`} stays in the storage.`,
                     })
                   }
@@ -305,7 +337,7 @@ export function Devices({ machine, detail, view, canAct }) {
         title="Network"
         actions=${
           canChange && html`
-            <${Button} kind="small" icon="plus" onClick=${() => attach("interface")}>
+            <${Button} kind="small" icon="plus" onClick=${() => setAttaching("interface")}>
               Attach
             <//>
           `
@@ -322,9 +354,9 @@ export function Devices({ machine, detail, view, canAct }) {
                   icon="close"
                   label=${`Detach interface ${position + 1}`}
                   onClick=${() =>
-                    detach({
+                    setLeaving({
                       name: `interface ${position + 1}`,
-                      place: `interfaces/${part(entry.mac)}`,
+                      path: `/vms/${part(machine.name)}/interfaces/${part(entry.mac)}`,
                       about: `It is connected to ${entry.bridge}.`,
                     })
                   }
@@ -338,9 +370,9 @@ export function Devices({ machine, detail, view, canAct }) {
       <${Tags} machine=${machine} canAct=${canAct} isPast=${view.isPast} />
     </div>
     ${attaching && html`
-      <${AttachDialog} kind=${attaching} machine=${machine} disks=${disks} view=${view} onClose=${() => attach(null)} />
+      <${AttachDialog} kind=${attaching} machine=${machine} disks=${disks} view=${view} onClose=${() => setAttaching(null)} />
     `}
-    ${growing && html`<${LargerDialog} volume=${growing} onClose=${() => grow(null)} />`}
-    ${leaving && html`<${DetachDialog} device=${leaving} machine=${machine} onClose=${() => detach(null)} />`}
+    ${growing && html`<${LargerDialog} volume=${growing} onClose=${() => setGrowing(null)} />`}
+    ${leaving && html`<${DetachDialog} device=${leaving} machine=${machine} onClose=${() => setLeaving(null)} />`}
   `;
 }

@@ -7,6 +7,7 @@ import { attempt } from "../components/confirmation.js";
 import { Check, Field, FormDialog } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
 
+/** @param {{ machine: API.Machine, view: PoolView, onClose: () => void }} props */
 function StartDialog({ machine, view, onClose }) {
   return html`
     <${FormDialog}
@@ -55,16 +56,18 @@ function StartDialog({ machine, view, onClose }) {
   `;
 }
 
+/** @param {{ machine: API.Machine, detail?: API.Machine, view: PoolView, canAct: boolean }} props */
 export function Placement({ machine, detail, view, canAct }) {
-  const [isChanging, change] = useState(false);
+  const [isChanging, setIsChanging] = useState(false);
   const isMoving = allows(machine, "migrate");
-  const path = `/vms/${part(machine.name)}/${isMoving ? "migration" : "explain"}`;
+  const path = /** @type {const} */ (`/vms/${part(machine.name)}/${isMoving ? "migration" : "explain"}`);
   const { value, problem } = useReading(
     async (signal) => (view.isPast ? undefined : get(path, { consistency: "linearizable" }, signal)),
     `${path} ${machine.server}`,
     view.index,
   );
   const rules = detail?.rules ?? [];
+  /** @param {string} server */
   const migrate = (server) => attempt("migrate", [machine.name], () => void act(machine, "migrate", { server }), { isOwnPage: true });
   const choose = canAct && isMoving && !value?.blockedReason ? migrate : undefined;
   return html`
@@ -85,7 +88,7 @@ export function Placement({ machine, detail, view, canAct }) {
         title="What decides"
         actions=${
           canAct && html`
-            <${Button} kind="small" onClick=${() => change(true)}>
+            <${Button} kind="small" onClick=${() => setIsChanging(true)}>
               Change
             <//>
           `
@@ -106,6 +109,6 @@ export function Placement({ machine, detail, view, canAct }) {
         </dl>
       <//>
     </div>
-    ${isChanging && html`<${StartDialog} machine=${machine} view=${view} onClose=${() => change(false)} />`}
+    ${isChanging && html`<${StartDialog} machine=${machine} view=${view} onClose=${() => setIsChanging(false)} />`}
   `;
 }

@@ -19,7 +19,13 @@ import { Configuration } from "./machine-configuration.js";
 import { Devices } from "./machine-devices.js";
 import { Placement } from "./machine-placement.js";
 
-/** What to check if nobody knows whether a machine runs. */
+/** @type {MachineAction[]} */
+const MENU = ["start", "stop", "reboot", "pause", "suspend", "migrate", "reset-status"];
+
+/**
+ * What to check if nobody knows whether a machine runs.
+ * @param {{ machine: API.Machine, view: PoolView }} props
+ */
 function Unknown({ machine, view }) {
   const server = view.named("servers", machine.server);
   return html`
@@ -43,7 +49,10 @@ function Unknown({ machine, view }) {
   `;
 }
 
-/** The pool knows neither the accounts of a guest nor its address, so the page can only say where to find them. */
+/**
+ * The pool knows neither the accounts of a guest nor its address, so the page can only say where to find them.
+ * @param {{ machine: API.Machine }} props
+ */
 const LoginHelp = ({ machine }) => html`
   <details class="login-help">
     <summary>How to log in to ${machine.name}</summary>
@@ -61,12 +70,13 @@ const LoginHelp = ({ machine }) => html`
   </details>
 `;
 
-function StatusCard({ machine, detail, view, canAct }) {
+/** @param {{ machine: API.Machine, view: PoolView, canAct: boolean }} props */
+function StatusCard({ machine, view, canAct }) {
   const asked = requestOf(machine);
   const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
   const isWorking = task && (task.status === "running" || task.status === "waiting");
-  const send = () => void ask(machine, "Cancel", () => request("DELETE", `/tasks/${task.id}`));
-  const cancel = () => attempt("cancel-task", [task.id], send, { isOwnPage: true });
+  const send = () => ask(machine, "Cancel", () => request("DELETE", `/tasks/${part(task.id)}`));
+  const cancel = () => attempt("cancel-task", [String(task.id)], send, { isOwnPage: true });
   return html`
     <section class="card state">
       <div class="now">
@@ -98,7 +108,7 @@ function StatusCard({ machine, detail, view, canAct }) {
           ["Group", machine.group],
           [
             "Seen outside the pool",
-            machine.unmanagedDomains?.map((sighting) => `domain ${sighting.domain} on ${sighting.server}`).join(", "),
+            machine.unmanagedDomains?.map(({ domain, server }) => `domain ${domain} on ${server}`).join(", "),
           ],
           ["Saved state", machine.savedState && (machine.savedState.sharedRoot ?? `on ${machine.savedState.server}`)],
         ]}
@@ -108,15 +118,18 @@ function StatusCard({ machine, detail, view, canAct }) {
   `;
 }
 
+/** @param {{ machine: API.Machine, view: PoolView }} props */
 const Events = ({ machine, view }) => html`
   <${Card}>
     <${EventList} query=${{ object: `vm/${machine.name}` }} version=${view.index} />
   <//>
 `;
+/** @param {{ machine: API.Machine }} props */
 const Load = ({ machine }) => html`<${LoadCard} title="Load of the last day" query=${{ vm: machine.name }} />`;
 
+/** @param {{ shown: string, machine: API.Machine, view: PoolView, onClose: () => void }} props */
 function Dialogs({ shown, machine, view, onClose }) {
-  const path = `/vms/${part(machine.name)}`;
+  const path = /** @type {const} */ (`/vms/${part(machine.name)}`);
   const disks = machine.requirements.diskPaths
     .map((disk) => view.volumeAt(disk))
     .filter((volume) => volume?.madeWith === machine.name && volume.machines.length === 1)
@@ -163,11 +176,12 @@ function Dialogs({ shown, machine, view, onClose }) {
   return null;
 }
 
+/** @param {{ name: string }} props */
 export function MachineScreen({ name }) {
   const view = usePool();
   const session = useSession();
   useRequests();
-  const [dialog, open] = useState(null);
+  const [dialog, setDialog] = useState(/** @type {string} */ (null));
   const machine = view.named("machines", name);
   // The stream has neither the vm.cfg nor the devices, and does not report a change of only these. So the tabs that show them read the
   // whole document again after each change of the pool.
@@ -195,17 +209,18 @@ export function MachineScreen({ name }) {
   const canAct = mayAct(session, "user") && !view.isPast;
   const isOff = Boolean(view.blockedReason) || Boolean(requestOf(machine)?.isWaiting);
   const main = mainAction(machine);
-  const run = (action) => (action === "migrate" ? open(action) : attemptOn(machine, action, { isOwnPage: true }));
-  const menu = ["start", "stop", "reboot", "pause", "suspend", "migrate", "reset-status"]
+  /** @param {MachineAction} action */
+  const run = (action) => (action === "migrate" ? setDialog(action) : attemptOn(machine, action, { isOwnPage: true }));
+  const menu = MENU
     .filter((action) => action !== main && allows(machine, action) && !isOff)
     .map((action) => menuItem(action, () => run(action)));
   const locking = machine.locked ? "unlock" : "lock";
   const lock = () => ask(machine, ACTIONS[locking].word, () => request(machine.locked ? "DELETE" : "PUT", `/vms/${part(name)}/lock`));
   if (!isOff) menu.push(menuItem(locking, () => attempt(locking, [name], lock, { isOwnPage: true })));
-  if (machine.operations.includes("rename") && !isOff) menu.push(["Rename", "edit", () => open("rename")]);
+  if (machine.operations.includes("rename") && !isOff) menu.push(["Rename", "edit", () => setDialog("rename")]);
   if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)
-    menu.push(["Make a template", "storage", () => open("template")]);
-  if (machine.operations.includes("delete") && !isOff) menu.push(menuItem("delete-machine", () => open("delete")));
+    menu.push(["Make a template", "storage", () => setDialog("template")]);
+  if (machine.operations.includes("delete") && !isOff) menu.push(menuItem("delete-machine", () => setDialog("delete")));
   const runs =
     machine.server &&
     ["Running", "Paused", "ShuttingDown", "Rebooting", "Migrating", "Initializing"].includes(machine.status);
@@ -215,6 +230,7 @@ export function MachineScreen({ name }) {
     ["display", "Display"],
   ];
   if (hasDisplay) screens.reverse();
+  /** @type {Record<string, [string, Function]>} */
   const tabs = {
     devices: ["Devices", Devices],
     placement: ["Placement", Placement],
@@ -248,8 +264,8 @@ export function MachineScreen({ name }) {
         <${Menu} label="More actions" items=${menu} />
       `}
     <//>
-    <${StatusCard} machine=${machine} detail=${detail} view=${view} canAct=${canAct} />
+    <${StatusCard} machine=${machine} view=${view} canAct=${canAct} />
     <${Tabs} label=${`About ${name}`} tabs=${tabs} machine=${machine} detail=${detail} view=${view} canAct=${canAct && !isOff} />
-    <${Dialogs} shown=${dialog} machine=${machine} view=${view} onClose=${() => open(null)} />
+    <${Dialogs} shown=${dialog} machine=${machine} view=${view} onClose=${() => setDialog(null)} />
   `;
 }

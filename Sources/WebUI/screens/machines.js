@@ -1,5 +1,5 @@
 // The live list of machines: filter, select many, then act.
-import { html, useMemo, useRef, useState } from "../base/preact.js";
+import { html, useMemo, useState } from "../base/preact.js";
 import { act, allows, countAllowed, useRequests } from "../base/actions.js";
 import { getAll, part } from "../base/api.js";
 import { ACTIONS } from "../base/dangers.js";
@@ -13,6 +13,7 @@ import { Icon } from "../components/icon.js";
 import { MachineStatus, QuickAction } from "../components/machine-parts.js";
 import { Rows } from "../components/rows.js";
 
+/** @type {Record<string, [string, (machine: MachineState) => boolean]>} */
 const STATUSES = {
   running: ["Running", (machine) => machine.status === "Running"],
   off: ["Off", (machine) => machine.status === "PoweredOff"],
@@ -20,6 +21,7 @@ const STATUSES = {
   busy: ["In progress", (machine) => machineStatus(machine).tone === "busy"],
   attention: ["Needs attention", needsAttention],
 };
+/** @type {Record<string, (machine: API.Machine) => string | number>} */
 const ORDERS = {
   name: undefined,
   status: (machine) => machineStatus(machine).word,
@@ -28,9 +30,13 @@ const ORDERS = {
   cpus: (machine) => machine.requirements.virtualCPUs,
   owner: (machine) => machine.group ?? machine.owner ?? "~",
 };
+/** @type {MachineAction[]} */
 const BULK = ["start", "stop", "reboot", "pause", "unpause", "suspend", "resume", "migrate", "reset-status"];
 
-/** Orders machines by a value that many of them share. Those with the same value stay ordered by name. */
+/**
+ * Orders machines by a value that many of them share. Those with the same value stay ordered by name.
+ * @param {API.Machine[]} machines @param {string} order
+ */
 function arrange(machines, order) {
   if (order === "name") return machines;
   if (order === "-name") return machines.toReversed();
@@ -40,10 +46,12 @@ function arrange(machines, order) {
   return values.flatMap((value) => groups.get(value));
 }
 
+/** @param {API.Machine[]} machines @param {{ text: string, server: string, status: string, tagged?: Set<number> }} filter */
 function select(machines, { text, server, status, tagged }) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const test = STATUSES[status]?.[1];
   if (!words.length && !server && !tagged && !test) return machines;
+  /** @param {string} name @param {string} word */
   const has = (name, word) => name?.toLowerCase().includes(word);
   return machines.filter(
     (machine) =>
@@ -54,6 +62,7 @@ function select(machines, { text, server, status, tagged }) {
   );
 }
 
+/** @type {Column<API.Machine>[]} */
 const COLUMNS = [
   {
     id: "name",
@@ -77,9 +86,13 @@ const COLUMNS = [
   { id: "owner", title: "Group or owner", sort: true, draw: (machine) => machine.group ?? machine.owner ?? "–" },
 ];
 
-/** Runs an action on many machines. Each gets its own result, and eight requests are under way at once. */
+/**
+ * Runs an action on many machines. Each gets its own result, and eight requests are under way at once.
+ * @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} body
+ */
 async function actOnAll(machines, action, body) {
   const waiting = [...machines];
+  /** @type {API.Machine[]} */
   const failed = [];
   await Promise.all(
     Array.from({ length: 8 }, async () => {
@@ -90,16 +103,18 @@ async function actOnAll(machines, action, body) {
   return failed;
 }
 
+/** @param {{ chosen: API.Machine[], onEnd: (failed: API.Machine[]) => void }} props */
 function BulkBar({ chosen, onEnd }) {
-  const [result, report] = useState(null);
+  const [result, setResult] = useState(/** @type {string} */ (null));
+  /** @param {API.Machine[]} machines @param {MachineAction} action @param {ActionBody} body */
   const run = async (machines, action, body) => {
-    report(`${ACTIONS[action].word}: requested for ${count(machines.length, "machine")}`);
+    setResult(`${ACTIONS[action].word}: requested for ${count(machines.length, "machine")}`);
     const failed = await actOnAll(machines, action, body);
     const refused = failed.length ? `, ${digits(failed.length)} refused. These stay selected.` : ".";
-    report(`${ACTIONS[action].word}: ${count(machines.length - failed.length, "machine")} accepted${refused}`);
+    setResult(`${ACTIONS[action].word}: ${count(machines.length - failed.length, "machine")} accepted${refused}`);
     onEnd(failed);
   };
-  const begin = (action) => {
+  const begin = (/** @type {MachineAction} */ action) => {
     const machines = chosen.filter((machine) => allows(machine, action));
     attempt(action, machines.map((machine) => machine.name), (body) => void run(machines, action, body));
   };
@@ -123,7 +138,7 @@ function BulkBar({ chosen, onEnd }) {
         icon="close"
         label="Clear the selection"
         onClick=${() => {
-          report(null);
+          setResult(null);
           onEnd([]);
         }}
       />
@@ -131,6 +146,7 @@ function BulkBar({ chosen, onEnd }) {
   `;
 }
 
+/** @type {Set<number>} */
 const NONE = new Set();
 
 export function MachinesScreen() {
@@ -145,8 +161,8 @@ export function MachinesScreen() {
     tag: query.get("tag") ?? "",
   };
   const order = query.get("sort") ?? "name";
-  const [selection, choose] = useState(() => new Set());
-  const field = useRef();
+  /** @type {State<Set<number>>} */
+  const [selection, setSelection] = useState(() => new Set());
   // Lists have no tags, so the pool selects by them.
   const { value: found, problem } = useReading(async () => {
     if (!filter.tag) return undefined;
@@ -160,6 +176,7 @@ export function MachinesScreen() {
   const shown = useMemo(() => arrange(select(all, { ...filter, tagged }), order), [all, location.search, tagged]);
   const counts = Object.fromEntries(Object.entries(STATUSES).map(([id, [, test]]) => [id, view.census.count(test)]));
   const canAct = mayAct(session, "user") && !view.isPast;
+  /** @type {Column<API.Machine>[]} */
   const columns = useMemo(
     () =>
       canAct
@@ -179,6 +196,7 @@ export function MachinesScreen() {
   );
   // A machine that the filter hides does not count as selected.
   const chosen = useMemo(() => (selection.size ? shown.filter((machine) => selection.has(machine.id)) : []), [shown, selection]);
+  const keepSelected = (/** @type {API.Machine[]} */ machines) => setSelection(new Set(machines.map((machine) => machine.id)));
   const isFiltered = filter.text || filter.server || filter.status || filter.tag;
 
   return html`
@@ -201,7 +219,6 @@ export function MachinesScreen() {
         <span class="hidden">Filter by name, group or owner</span>
         <input
           type="search"
-          ref=${field}
           value=${filter.text}
           placeholder="Name, group or owner"
           onInput=${(event) => setQuery({ q: event.target.value })}
@@ -243,19 +260,18 @@ export function MachinesScreen() {
       />
     </div>
     <${ProblemBox} problem=${filter.tag && problem} />
-    ${canAct && html`<${BulkBar} chosen=${chosen} onEnd=${(failed) => choose(new Set(failed.map((machine) => machine.id)))} />`}
+    ${canAct && html`<${BulkBar} chosen=${chosen} onEnd=${keepSelected} />`}
     ${shown.length ? html`
       <${Rows}
         label="Machines"
         layout="machine-rows"
         items=${shown}
         columns=${columns}
-        keyOf=${(machine) => machine.id}
         order=${order}
         onOrder=${(next) => setQuery({ sort: next === "name" ? "" : next })}
         revision=${revision}
         selection=${canAct ? selection : undefined}
-        onSelect=${choose}
+        onSelect=${setSelection}
       />
     ` : (
       view.isComplete &&

@@ -9,9 +9,21 @@ import { Card, Empty, ProblemBox } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
 import { Icon } from "../components/icon.js";
 
+/** @typedef {Pick<API.Template, "name" | "memoryMiB" | "virtualCPUs" | "disks"> & { description?: string, isISO?: boolean }} Origin */
+/**
+ * @typedef {{ [Name in "chosen" | "name" | "cpus" | "keys" | "address" | "gateway" | "names"]?: string }
+ *   & { memory?: number, disk?: number, start?: boolean }} Draft
+ */
+
+/** @param {string} text */
 const list = (text) => text.split(/[\s,]+/).filter(Boolean);
 
-/** The request for a machine from a template, or with an empty disk and an ISO file. */
+/**
+ * The request for a machine from a template, or with an empty disk and an ISO file.
+ * @param {Form} form
+ * @param {Origin} template
+ * @returns {API.CreateMachine}
+ */
 function describe(form, template) {
   const keys = form
     .get("keys")
@@ -37,7 +49,10 @@ function describe(form, template) {
   };
 }
 
-/** `keep(fields)` remembers what people type. */
+/**
+ * `keep(fields)` remembers what people type.
+ * @param {{ template: Origin, draft: Draft, keep: (fields: Draft) => void }} props
+ */
 function Fields({ template, draft, keep }) {
   const diskSize = template.disks[0]?.sizeMiB ?? 0;
   return html`
@@ -80,23 +95,28 @@ function Fields({ template, draft, keep }) {
   `;
 }
 
+/** @param {{ view: PoolView }} props */
 export function TemplateForm({ view }) {
   const templates = view.list("templates").filter((template) => template.status === "ready");
+  /** @type {Origin[]} */
   const isos = view
     .list("volumes")
     .filter((volume) => volume.kind === "iso" && volume.status === "ready")
     .map((volume) => ({ ...volume, isISO: true, memoryMiB: 2048, virtualCPUs: 2, disks: [] }));
-  const [draft, change, forget] = useDraft("machine from a template");
-  const [state, set] = useState({});
+  const [draft, change, forget] = useDraft("machine from a template", /** @type {Draft} */ ({}));
+  /** @type {State<Sending>} */
+  const [state, setState] = useState({});
+  /** @type {Origin[]} */
   const all = [...templates, ...isos];
   // A filled form never passes to another template by itself.
   const chosen = readRoute().query.get("template") || draft.chosen;
   const template = chosen ? all.find((candidate) => candidate.name === chosen) : all[0];
   // Another template has its own sizes.
+  /** @type {Draft} */
   const sizes = { memory: undefined, cpus: undefined, disk: undefined };
   const other = draft.chosen === template?.name ? {} : sizes;
-  const keep = (fields) => change({ ...other, chosen: template.name, ...fields });
-  const choose = (name) => {
+  const keep = (/** @type {Draft} */ fields) => change({ ...other, chosen: template.name, ...fields });
+  const choose = (/** @type {string} */ name) => {
     if (name === template?.name) return;
     change({ ...sizes, chosen: name });
     setQuery({ template: "" });
@@ -109,16 +129,16 @@ export function TemplateForm({ view }) {
         <//>
       <//>
     `;
-  const submit = async (event) => {
+  const submit = async (/** @type {On<Event, HTMLFormElement>} */ event) => {
     event.preventDefault();
-    set({ isBusy: true });
+    setState({ isBusy: true });
     try {
-      const body = describe(new FormData(event.target), template);
+      const body = describe(/** @type {Form} */ (new FormData(event.target)), template);
       await request("POST", "/vms", { body }).then(arrival);
       forget();
       go(`/ui/vms/${part(body.name)}`);
     } catch (problem) {
-      set({ problem });
+      setState({ problem });
     }
   };
   return html`
@@ -146,7 +166,7 @@ export function TemplateForm({ view }) {
         ` : html`
           <p class="note">${chosen} is gone. Choose what the machine is made from.</p>
         `}
-        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => set({})} />
+        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => setState({})} />
         <footer>
           <a class="button" href="/ui/vms" onClick=${forget}>
             Cancel

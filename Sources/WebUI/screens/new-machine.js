@@ -12,6 +12,9 @@ import { Check, Field, SizeField } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
 import { TemplateForm } from "./new-from-template.js";
 
+/** @typedef {{ name: string, memory: number, cpus: number, type: string, disk: string, cd: string, bridge: string }} Values */
+
+/** @type {Values & { isStarting: boolean, text?: string }} */
 const EMPTY = { name: "", memory: 1024, cpus: 1, type: "hvm", disk: "", cd: "", bridge: "", isStarting: true };
 const TYPES = [
   ["hvm", "HVM: any operating system"],
@@ -19,9 +22,12 @@ const TYPES = [
   ["pv", "PV: an older Linux"],
 ];
 
-/** A vm.cfg for the fields that the form has. Quotes cannot occur in them. */
+/**
+ * A vm.cfg for the fields that the form has. Quotes cannot occur in them.
+ * @param {Values} values
+ */
 function writeConfig({ name, memory, cpus, type, disk, cd, bridge }) {
-  const clean = (text) => text.trim().replace(/["\\\n]/g, "");
+  const clean = (/** @type {string} */ text) => text.trim().replace(/["\\\n]/g, "");
   const disks = [
     disk && `"${clean(disk)},raw,xvda,rw"`,
     cd && `"${clean(cd)},raw,${type === "hvm" ? "hdc" : "xvdc"},cdrom"`,
@@ -33,18 +39,23 @@ function writeConfig({ name, memory, cpus, type, disk, cd, bridge }) {
   return `${lines.join("\n")}\n`;
 }
 
-/** Asks where a machine with this vm.cfg would start. */
+/**
+ * Asks where a machine with this vm.cfg would start.
+ * @param {string} configuration @param {number} index
+ */
 function usePlacement(configuration, index) {
-  const explain = (signal) => request("POST", "/explain", { body: { configuration }, signal });
+  const explain = (/** @type {AbortSignal} */ signal) => request("POST", "/explain", { body: { configuration }, signal });
   const { value, problem } = useReading(explain, configuration, index);
   return problem ? { problem } : { explanation: value };
 }
 
+/** @param {{ values: Values, change: (some: Partial<Values>) => void, view: PoolView }} props */
 function Fields({ values, change, view }) {
   const bridges = [
     ...new Set(view.list("servers").flatMap((server) => server.facts?.bridges.map((bridge) => bridge.name) ?? [])),
   ];
-  const set = (name) => (event) => change({ [name]: event.target.value });
+  /** @param {keyof Values} name */
+  const set = (name) => (/** @type {On<Event, HTMLInputElement>} */ event) => change({ [name]: event.target.value });
   return html`
     <${Field}
       label="Name"
@@ -89,7 +100,10 @@ function Fields({ values, change, view }) {
   `;
 }
 
-/** Creates the machine, and starts it if wanted. A refused start leaves the machine, and its page says why. */
+/**
+ * Creates the machine, and starts it if wanted. A refused start leaves the machine, and its page says why.
+ * @param {string} configuration @param {boolean} isStarting @param {() => void} onCreated
+ */
 async function create(configuration, isStarting, onCreated) {
   const { machine } = await request("POST", "/vms", { body: { configuration } }).then(arrival);
   onCreated();
@@ -97,17 +111,19 @@ async function create(configuration, isStarting, onCreated) {
   go(`/ui/vms/${part(machine.name)}`);
 }
 
+/** @param {{ way: string, view: PoolView }} props */
 function ConfigForm({ way, view }) {
   const [{ text, isStarting, ...values }, change, forget] = useDraft("machine", EMPTY);
-  const write = (written) => change({ text: written });
-  const [state, set] = useState({});
+  const write = (/** @type {string} */ written) => change({ text: written });
+  /** @type {State<Sending>} */
+  const [state, setState] = useState({});
   const configuration =
     way === "config" && text !== undefined ? text : writeConfig({ ...values, name: values.name || "new-machine" });
   const { explanation, problem } = usePlacement(configuration, view.index);
-  const submit = async (event) => {
+  const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
-    set({ isBusy: true });
-    await create(configuration, isStarting, forget).catch((refusal) => set({ problem: refusal }));
+    setState({ isBusy: true });
+    await create(configuration, isStarting, forget).catch((refusal) => setState({ problem: refusal }));
   };
   return html`
     <form class="columns wide-first" onSubmit=${submit}>
@@ -131,7 +147,7 @@ function ConfigForm({ way, view }) {
           `}
           <${Check} label="Start it now" checked=${isStarting} onChange=${(event) => change({ isStarting: event.target.checked })} />
         </div>
-        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => set({})} />
+        <${ProblemBox} problem=${state.problem} isAnswer onDismiss=${() => setState({})} />
         <footer>
           <a class="button" href="/ui/vms" onClick=${forget}>
             Cancel

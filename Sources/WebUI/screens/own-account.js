@@ -7,9 +7,12 @@ import { Button, Card, IconButton, Time, useReading } from "../components/basics
 import { attempt } from "../components/confirmation.js";
 import { Dialog, Field, FormDialog } from "../components/dialog.js";
 
-/** A secret that is shown once. */
+/**
+ * A secret that is shown once.
+ * @param {{ title: string, text: string, children: Drawing, onClose: () => void }} props
+ */
 export function SecretDialog({ title, text, children, onClose }) {
-  const [isCopied, copied] = useState(false);
+  const [isCopied, setIsCopied] = useState(false);
   return html`
     <${Dialog} title=${title} onClose=${onClose}>
       <div class="fields">
@@ -19,7 +22,7 @@ export function SecretDialog({ title, text, children, onClose }) {
         </pre>
       </div>
       <footer>
-        <${Button} onClick=${() => navigator.clipboard.writeText(text).then(() => copied(true))}>
+        <${Button} onClick=${() => navigator.clipboard.writeText(text).then(() => setIsCopied(true))}>
           ${isCopied ? "Copied" : "Copy"}
         <//>
         <${Button} kind="primary" onClick=${onClose}>
@@ -30,8 +33,9 @@ export function SecretDialog({ title, text, children, onClose }) {
   `;
 }
 
-function TokenDialog({ path, onClose }) {
-  const [text, show] = useState(null);
+/** @param {{ account: API.Account, onClose: () => void }} props */
+function TokenDialog({ account, onClose }) {
+  const [text, setText] = useState(/** @type {string} */ (null));
   if (text)
     return html`
       <${SecretDialog} title="Your new token" text=${text} onClose=${onClose}>
@@ -45,8 +49,8 @@ function TokenDialog({ path, onClose }) {
       onClose=${onClose}
       onSubmit=${async (form) => {
         const days = Number(form.get("days"));
-        show(
-          await addToken(path, {
+        setText(
+          await addToken(account.name, {
             label: form.get("label"),
             scope: form.get("scope"),
             ...(days && { ttlSeconds: days * 86400 }),
@@ -70,22 +74,23 @@ function TokenDialog({ path, onClose }) {
   `;
 }
 
+/** @param {{ again: () => void, run: Run, blockedReason?: string }} props */
 export function OwnAccount({ again, run, blockedReason }) {
   const { account } = useSession();
-  const path = `/accounts/${part(account.name)}`;
-  const [dialog, open] = useState(null);
-  const [round, next] = useState(0);
+  const path = /** @type {const} */ (`/accounts/${part(account.name)}`);
+  const [dialog, setDialog] = useState(null);
+  const [round, setRound] = useState(0);
   const { value } = useReading(async () => (await getAll(`${path}/tokens`, "tokens")).documents, round);
   const close = () => {
-    open(null);
-    next(round + 1);
+    setDialog(null);
+    setRound(round + 1);
     again();
   };
-  const remove = (token) =>
+  const remove = (/** @type {API.AccessToken} */ token) =>
     attempt("end-token", [`${token.isSession ? "session" : "token"} ${token.label || token.number}`], () =>
-      run(request("DELETE", `${path}/tokens/${token.number}`).then(() => next(round + 1))),
+      run(request("DELETE", `${path}/tokens/${part(token.number)}`).then(() => setRound(round + 1))),
     );
-  const rows = (tokens) => html`
+  const rows = (/** @type {API.AccessToken[]} */ tokens) => html`
     <ul class="devices">
       ${tokens.map((token) => html`
         <li key=${token.number}>
@@ -115,7 +120,7 @@ export function OwnAccount({ again, run, blockedReason }) {
           You are ${account.role === "administrator" ? "an" : "a"} ${account.role}
           ${account.groups.length ? ` in ${account.groups.join(", ")}` : ""}.
         </p>
-        <${Button} disabled=${Boolean(blockedReason)} onClick=${() => open("password")}>
+        <${Button} disabled=${Boolean(blockedReason)} onClick=${() => setDialog("password")}>
           Change password
         <//>
       <//>
@@ -124,7 +129,7 @@ export function OwnAccount({ again, run, blockedReason }) {
         title="Tokens for scripts"
         actions=${
           !blockedReason && html`
-            <${Button} kind="small" icon="plus" onClick=${() => open("token")}>
+            <${Button} kind="small" icon="plus" onClick=${() => setDialog("token")}>
               New token
             <//>
           `
@@ -132,7 +137,7 @@ export function OwnAccount({ again, run, blockedReason }) {
         ${value && rows(value.filter((token) => !token.isSession))}
       <//>
     </div>
-    ${dialog === "token" && html`<${TokenDialog} path=${path} onClose=${close} />`}
+    ${dialog === "token" && html`<${TokenDialog} account=${account} onClose=${close} />`}
     ${dialog === "password" && html`
       <${FormDialog}
         title="Change your password"

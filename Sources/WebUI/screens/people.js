@@ -18,25 +18,29 @@ const ROLES = [
   ["administrator", "Administrator: can do everything"],
   ["monitor", "Monitor: reads the metrics"],
 ];
+/** @type {Record<API.Account["status"], Look>} */
 const STATUSES = {
   active: { word: "Active", symbol: "done", tone: "good" },
   locked: { word: "Locked", symbol: "lock", tone: "warn" },
   expired: { word: "Expired", symbol: "clock", tone: "quiet" },
 };
+/** @param {string} text */
 const list = (text) => text.split(/[\s,]+/).filter(Boolean);
 
+/** @param {{ account?: API.Account, onClose: () => void }} props */
 function AccountDialog({ account, onClose }) {
-  const submit = async (form) => {
+  const submit = async (/** @type {Form} */ form) => {
     const groups = list(form.get("groups"));
+    const role = /** @type {API.Account["role"]} */ (form.get("role"));
     if (!account)
       return request("POST", "/accounts", {
-        body: { name: form.get("name"), role: form.get("role"), groups, password: form.get("password") },
+        body: { name: form.get("name"), role, groups, password: form.get("password") },
       });
     const addGroups = groups.filter((group) => !account.groups.includes(group));
     const removeGroups = account.groups.filter((group) => !groups.includes(group));
     return request("PATCH", `/accounts/${part(account.name)}`, {
       body: {
-        ...(form.get("role") !== account.role && { role: form.get("role") }),
+        ...(role !== account.role && { role }),
         ...(addGroups.length && { addGroups }),
         ...(removeGroups.length && { removeGroups }),
       },
@@ -72,21 +76,21 @@ function AccountDialog({ account, onClose }) {
   `;
 }
 
+/** @param {{ group?: API.Group, onClose: () => void }} props */
 function GroupDialog({ group, onClose }) {
+  const submit = (/** @type {Form} */ form) => {
+    const name = form.get("name");
+    /** @type {API.ChangeGroup} */
+    const limits = { memoryLimitMiB: Number(form.get("memory")) * 1024, virtualCPULimit: Number(form.get("cpus")) };
+    if (!group) return request("POST", "/groups", { body: { ...limits, name } });
+    return request("PATCH", `/groups/${part(group.name)}`, { body: { ...limits, name: name === group.name ? undefined : name } });
+  };
   return html`
     <${FormDialog}
       title=${group ? `Group ${group.name}` : "New group"}
       action=${group ? "Save" : "Create"}
       onClose=${onClose}
-      onSubmit=${(form) =>
-        request(group ? "PATCH" : "POST", group ? `/groups/${part(group.name)}` : "/groups", {
-          body: {
-            ...(form.get("name") !== group?.name && { name: form.get("name") }),
-            memoryLimitMiB: Number(form.get("memory")) * 1024,
-            virtualCPULimit: Number(form.get("cpus")),
-          },
-        })
-      }>
+      onSubmit=${submit}>
       <${Field} label="Name" name="name" value=${group?.name} required data-focus />
       <${Field}
         label="Memory limit in GiB"
@@ -101,6 +105,7 @@ function GroupDialog({ group, onClose }) {
   `;
 }
 
+/** @param {{ account: API.Account, onClose: () => void }} props */
 const PasswordDialog = ({ account, onClose }) => html`
   <${FormDialog}
     title=${`New password for ${account.name}`}
@@ -122,17 +127,20 @@ const PasswordDialog = ({ account, onClose }) => html`
   <//>
 `;
 
+/** @param {Action} action @param {{ name: string }} object @param {() => unknown} send */
 const item = (action, { name }, send) => menuItem(action, () => attempt(action, [name], send));
 
+/** @param {{ accounts: API.Account[], isAdministrator: boolean, again: () => void, run: Run }} props */
 function Accounts({ accounts, isAdministrator, again, run }) {
-  const [dialog, open] = useState(null);
+  const [dialog, setDialog] = useState(/** @type {{ kind: "edit" | "password", account?: API.Account }} */ (null));
   const close = () => {
-    open(null);
+    setDialog(null);
     again();
   };
+  /** @param {API.Account} account @returns {MenuItem[]} */
   const menu = (account) => [
-    ["Role and groups", "edit", () => open({ kind: "edit", account })],
-    ["New password", "lock", () => open({ kind: "password", account })],
+    ["Role and groups", "edit", () => setDialog({ kind: "edit", account })],
+    ["New password", "lock", () => setDialog({ kind: "password", account })],
     item(account.status === "locked" ? "unlock-account" : "lock-account", account, () =>
       run(request("PATCH", `/accounts/${part(account.name)}`, { body: { isLocked: account.status !== "locked" } })),
     ),
@@ -143,7 +151,7 @@ function Accounts({ accounts, isAdministrator, again, run }) {
       title="Accounts"
       actions=${
         isAdministrator && html`
-          <${Button} kind="small" icon="plus" onClick=${() => open({ kind: "edit" })}>
+          <${Button} kind="small" icon="plus" onClick=${() => setDialog({ kind: "edit" })}>
             New account
           <//>
         `
@@ -187,15 +195,17 @@ function Accounts({ accounts, isAdministrator, again, run }) {
   `;
 }
 
+/** @param {{ groups: API.Group[], isAdministrator: boolean, again: () => void, run: Run }} props */
 function Groups({ groups, isAdministrator, again, run }) {
-  const [dialog, open] = useState(null);
+  const [dialog, setDialog] = useState(/** @type {{ group?: API.Group }} */ (null));
+  /** @param {number} used @param {number} most @param {(amount: number) => string} show */
   const limit = (used, most, show) => `${show(used)}${most ? ` of ${show(most)}` : ""}`;
   return html`
     <${Card}
       title="Groups"
       actions=${
         isAdministrator && html`
-          <${Button} kind="small" icon="plus" onClick=${() => open({})}>
+          <${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>
             New group
           <//>
         `
@@ -231,7 +241,7 @@ function Groups({ groups, isAdministrator, again, run }) {
                     <${Menu}
                       label=${`Actions for ${group.name}`}
                       items=${[
-                        ["Change", "edit", () => open({ group })],
+                        ["Change", "edit", () => setDialog({ group })],
                         item("delete-group", group, () => run(request("DELETE", `/groups/${part(group.name)}`))),
                       ]}
                     />
@@ -250,7 +260,7 @@ function Groups({ groups, isAdministrator, again, run }) {
         <${GroupDialog}
           group=${dialog.group}
           onClose=${() => {
-            open(null);
+            setDialog(null);
             again();
           }}
         />
@@ -262,17 +272,17 @@ function Groups({ groups, isAdministrator, again, run }) {
 export function PeopleScreen() {
   const view = usePool();
   const session = useSession();
-  const [problem, fail] = useState(null);
-  const [round, next] = useState(0);
-  const again = () => next((number) => number + 1);
-  const run = (promise) =>
+  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
+  const [round, setRound] = useState(0);
+  const again = () => setRound((number) => number + 1);
+  const run = (/** @type {Promise<unknown>} */ promise) =>
     promise.then(() => {
-      fail(null);
+      setProblem(null);
       again();
-    }, fail);
+    }, setProblem);
   const { value, problem: refusal } = useReading(
     async () => {
-      const query = { consistency: "stale", ...(view.isPast && { at: view.index }) };
+      const query = /** @type {const} */ ({ consistency: "stale", ...(view.isPast && { at: view.index }) });
       const [accounts, groups] = await Promise.all([getAll("/accounts", "accounts", query), getAll("/groups", "groups", query)]);
       return { accounts: accounts.documents, groups: groups.documents };
     },
@@ -286,7 +296,7 @@ export function PeopleScreen() {
       title="People"
       note=${value && `${count(value.accounts.length, "account")}, ${count(value.groups.length, "group")}`}
     />
-    <${ProblemBox} problem=${problem ?? refusal} onDismiss=${() => fail(null)} />
+    <${ProblemBox} problem=${problem ?? refusal} onDismiss=${() => setProblem(null)} />
     ${value && html`
       <${Tabs}
         label="People"

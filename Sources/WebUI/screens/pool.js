@@ -11,9 +11,14 @@ import { LoadCard } from "../components/load.js";
 import { MemoryBar } from "../components/picture.js";
 import { SliderButton } from "../components/time-bar.js";
 
-/** Everything that somebody should look at, the worst first. */
+/**
+ * Everything that somebody should look at, the worst first.
+ * @param {PoolView} view
+ */
 function troubles(view) {
+  /** @type {Array<{ status: Look, title: string, href: string, text: string }>} */
   const found = [];
+  /** @param {Look} status @param {string} title @param {string} href @param {string} text */
   const add = (status, title, href, text) => found.push({ status, title, href, text });
   for (const text of view.pool?.blockedReasons ?? [])
     add({ tone: "warn", symbol: "error", word: "Pool" }, "Pool", "/ui/settings", text);
@@ -42,6 +47,7 @@ function troubles(view) {
   return found;
 }
 
+/** @param {{ value: string, word: string, share?: number, href: string }} props */
 const Figure = ({ value, word, share, href }) => html`
   <a class="figure" href=${href}>
     <strong>${value}</strong>
@@ -58,9 +64,9 @@ const Figure = ({ value, word, share, href }) => html`
 const FIRST_SERVERS = 16;
 
 export function PoolScreen() {
-  const [most, show] = useState(FIRST_SERVERS);
+  const [most, setMost] = useState(FIRST_SERVERS);
   useEffect(() => {
-    const timer = setTimeout(() => show(Infinity), 50);
+    const timer = setTimeout(() => setMost(Infinity), 50);
     return () => clearTimeout(timer);
   }, []);
   const view = usePool();
@@ -75,7 +81,8 @@ export function PoolScreen() {
   const servers = view.list("servers");
   const running = view.census.count((machine) => machine.status === "Running");
   const widest = Math.max(1, ...servers.map((server) => server.capacity.memoryMiB || server.facts?.totalMemoryMiB || 0));
-  const used = (field) => (capacity[field] ? 1 - free[field] / capacity[field] : 0);
+  const used = (/** @type {keyof API.Resources} */ field) => (capacity[field] ? 1 - free[field] / capacity[field] : 0);
+  /** @param {"capacityMiB" | "freeMiB"} field */
   const sum = (field) => view.list("repositories").reduce((total, repository) => total + repository[field], 0);
   const diskSpace = { capacity: sum("capacityMiB"), free: sum("freeMiB") };
   return html`

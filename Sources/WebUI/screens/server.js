@@ -17,28 +17,31 @@ import { LoadCard } from "../components/load.js";
 import { MachineStatus } from "../components/machine-parts.js";
 import { MemoryBar } from "../components/picture.js";
 
-/** Before a server goes into maintenance: which machines can leave, and why others cannot. */
+/**
+ * Before a server goes into maintenance: which machines can leave, and why others cannot.
+ * @param {{ server: API.Server, view: PoolView, onClose: () => void }} props
+ */
 function MaintenanceDialog({ server, view, onClose }) {
   const { value, problem } = useReading(
     (signal) => get(`/servers/${part(server.name)}`, undefined, signal),
     server.name,
     view.index,
   );
-  const [failure, fail] = useState(null);
+  const [failure, setFailure] = useState(/** @type {Problem} */ (null));
   const placed = value?.machines ?? [];
   const leaving = placed.filter(
     (entry) => !entry.blockedReason && allows(view.named("machines", entry.name) ?? { operations: [] }, "migrate"),
   );
   const staying = placed.filter((entry) => !leaving.includes(entry));
   const arrival = arrivalNote(server, view);
-  const begin = async (withMigration) => {
+  const begin = async (/** @type {boolean} */ withMigration) => {
     try {
       await request("PUT", `/servers/${part(server.name)}/maintenance`);
       // The pool chooses a target for each machine. A refusal is shown beside the machine.
       if (withMigration) leaving.forEach((entry) => act(view.named("machines", entry.name), "migrate", {}));
       onClose();
     } catch (error) {
-      fail(error);
+      setFailure(error);
     }
   };
   return html`
@@ -87,8 +90,9 @@ function MaintenanceDialog({ server, view, onClose }) {
   `;
 }
 
+/** @param {{ server: API.Server, view: PoolView, onClose: () => void }} props */
 function DeadDialog({ server, view, onClose }) {
-  const [name, type] = useState("");
+  const [name, setName] = useState("");
   const machines = view.machinesOn(server.name);
   return html`
     <${Confirmation}
@@ -114,13 +118,14 @@ function DeadDialog({ server, view, onClose }) {
         label=${`Type ${server.name} to confirm`}
         name="name"
         value=${name}
-        onInput=${(event) => type(event.target.value)}
+        onInput=${(event) => setName(event.target.value)}
         data-focus
       />
     <//>
   `;
 }
 
+/** @param {{ server: API.Server, view: PoolView }} props */
 const Machines = ({ server, view }) => {
   const machines = view.machinesOn(server.name);
   return machines.length ? html`
@@ -156,12 +161,14 @@ const Machines = ({ server, view }) => {
     <//>
   `;
 };
+/** @param {{ server: API.Server, view: PoolView }} props */
 const Events = ({ server, view }) => html`
   <${Card}>
     <${EventList} query=${{ object: `server/${server.name}` }} version=${view.index} />
   <//>
 `;
 
+/** @param {{ server: API.Server }} props */
 function Hardware({ server }) {
   const { facts } = server;
   if (!facts) return html`<p class="note">The server has not reported its hardware yet.</p>`;
@@ -226,11 +233,12 @@ function Hardware({ server }) {
   `;
 }
 
+/** @param {{ name: string }} props */
 export function ServerScreen({ name }) {
   const view = usePool();
   const session = useSession();
-  const [dialog, open] = useState(null);
-  const [problem, fail] = useState(null);
+  const [dialog, setDialog] = useState(/** @type {string} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   const server = view.named("servers", name);
   if (!server)
     return html`
@@ -242,8 +250,8 @@ export function ServerScreen({ name }) {
       `}
     `;
   const mayChange = mayAct(session, "manager") && !view.blockedReason;
-  const end = () => request("DELETE", `/servers/${part(name)}/maintenance`).then(() => fail(null), fail);
-  const remove = () => leaveAfter(() => request("DELETE", `/servers/${part(name)}`).then(() => go("/ui/servers"))).catch(fail);
+  const end = () => request("DELETE", `/servers/${part(name)}/maintenance`).then(() => setProblem(null), setProblem);
+  const remove = () => leaveAfter(() => request("DELETE", `/servers/${part(name)}`).then(() => go("/ui/servers"))).catch(setProblem);
   const machines = view.machinesOn(name);
   const tabs = {
     machines: [`Machines ${machines.length}`, Machines],
@@ -262,19 +270,19 @@ export function ServerScreen({ name }) {
             End maintenance
           <//>
         ` : html`
-          <${Button} onClick=${() => open("maintenance")}>Maintenance<//>
+          <${Button} onClick=${() => setDialog("maintenance")}>Maintenance<//>
         `)}
       ${mayChange && html`
         <${Menu}
           label="More actions"
           items=${[
-            !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => open("dead")),
+            !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => setDialog("dead")),
             menuItem("remove-server", () => attempt("remove-server", [name], remove)),
           ]}
         />
       `}
     <//>
-    <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
+    <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
     ${(server.failedChecks ?? []).map((check) => html`
       <div class="advice" key=${check.code}>
         <${Icon} name="error" />
@@ -298,7 +306,7 @@ export function ServerScreen({ name }) {
     </section>
     <${LoadCard} title="Load of the last day" query=${{ server: name }} />
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
-    ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => open(null)} />`}
-    ${dialog === "dead" && html`<${DeadDialog} server=${server} view=${view} onClose=${() => open(null)} />`}
+    ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
+    ${dialog === "dead" && html`<${DeadDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
   `;
 }

@@ -10,7 +10,9 @@ import { Field, FormDialog } from "../components/dialog.js";
 import { Status } from "../components/icon.js";
 import { Rows } from "../components/rows.js";
 
+/** @param {API.Server} server @param {keyof API.Resources} field */
 const used = (server, field) => (server.capacity[field] ? 1 - server.free[field] / server.capacity[field] : 0);
+/** @param {{ server: API.Server, field: keyof API.Resources, free: string }} props */
 const Load = ({ server, field, free }) => html`
   <span class="load">
     <span class="share" aria-hidden="true">
@@ -21,6 +23,7 @@ const Load = ({ server, field, free }) => html`
   </span>
 `;
 
+/** @type {Column<API.Server>[]} */
 const COLUMNS = [
   {
     id: "name",
@@ -45,6 +48,7 @@ const COLUMNS = [
   },
 ];
 
+/** @param {{ view: PoolView }} props */
 const Servers = ({ view }) =>
   view.servers.size ? html`
     <${Rows}
@@ -52,7 +56,6 @@ const Servers = ({ view }) =>
       layout="server-rows"
       items=${view.list("servers")}
       columns=${COLUMNS}
-      keyOf=${(server) => server.id}
       rowHeight=${56}
       narrowHeight=${84}
     />
@@ -64,8 +67,9 @@ const Servers = ({ view }) =>
     `
   );
 
+/** @param {{ onClose: () => void }} props */
 function RuleDialog({ onClose }) {
-  const list = (text) => text.split(/[\s,]+/).filter(Boolean);
+  const list = (/** @type {string} */ text) => text.split(/[\s,]+/).filter(Boolean);
   return html`
     <${FormDialog}
       title="New rule"
@@ -107,15 +111,16 @@ function RuleDialog({ onClose }) {
   `;
 }
 
+/** @param {{ view: PoolView, canAct: boolean }} props */
 function Rules({ view, canAct }) {
-  const [isCreating, create] = useState(false);
+  const [isCreating, setIsCreating] = useState(false);
   const rules = view.list("rules");
   return html`
     <${Card}
       title="Rules"
       actions=${
         canAct && html`
-          <${Button} kind="small" icon="plus" onClick=${() => create(true)}>
+          <${Button} kind="small" icon="plus" onClick=${() => setIsCreating(true)}>
             New rule
           <//>
         `
@@ -174,7 +179,7 @@ function Rules({ view, canAct }) {
           Rules keep machines on the same server, or apart.
         <//>
       `}
-      ${isCreating && html`<${RuleDialog} onClose=${() => create(false)} />`}
+      ${isCreating && html`<${RuleDialog} onClose=${() => setIsCreating(false)} />`}
     <//>
   `;
 }

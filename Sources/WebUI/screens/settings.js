@@ -1,6 +1,6 @@
 // Settings of the pool, join tokens for servers, and how these pages look.
 import { html, useState } from "../base/preact.js";
-import { get, getAll, request } from "../base/api.js";
+import { getAll, part, request } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
 import { readTheme, setTheme } from "../base/theme.js";
@@ -12,11 +12,13 @@ import { Status } from "../components/icon.js";
 import { CertificateCard } from "./certificate.js";
 import { SecretDialog } from "./own-account.js";
 
+/** @param {string} text */
 const lines = (text) =>
   text
     .split("\n")
     .map((line) => line.trim())
     .filter(Boolean);
+/** @type {Record<API.Token["status"], Look>} */
 const TOKENS = {
   unused: { word: "Unused", symbol: "clock", tone: "busy" },
   used: { word: "Used", symbol: "done", tone: "good" },
@@ -24,26 +26,29 @@ const TOKENS = {
   expired: { word: "Expired", symbol: "clock", tone: "quiet" },
 };
 
-/** The paths that were added and those that were removed, since the pool takes only these. */
-const difference = (before = [], after) => [
+/**
+ * The paths that were added and those that were removed, since the pool takes only these.
+ * @param {string[]} before @param {string[]} after
+ */
+const difference = (before, after) => [
   after.filter((path) => !before.includes(path)),
   before.filter((path) => !after.includes(path)),
 ];
 
+/** @param {{ settings: API.PoolSettings, onClose: () => void }} props */
 function SettingsDialog({ settings, onClose }) {
-  const submit = (form) => {
-    const [allowDiskPaths, disallowDiskPaths] = difference(settings.allowedDiskPaths, lines(form.get("released")));
+  const submit = (/** @type {Form} */ form) => {
+    const [added, removed] = difference(settings.allowedDiskPaths ?? [], lines(form.get("paths")));
+    /** @type {API.ChangeSettings} */
     const changes = {
       overcommitRatio: Number(form.get("ratio")),
-      voterLimit: Number(form.get("voters")),
+      voterLimit: /** @type {API.PoolSettings["voterLimit"]} */ (Number(form.get("voters"))),
       voterReplacementSeconds: Number(form.get("replacement")),
       voters: form.get("chosen").split(/[\s,]+/).filter(Boolean),
+      allowDiskPaths: added.length ? added : undefined,
+      disallowDiskPaths: removed.length ? removed : undefined,
     };
-    const paths = Object.entries({ allowDiskPaths, disallowDiskPaths }).filter(([, found]) => found.length);
-    return request("PATCH", "/pool/settings", {
-      body: { ...changes, ...Object.fromEntries(paths) },
-      match: `"${settings.changedAt}"`,
-    });
+    return request("PATCH", "/pool/settings", { body: changes, match: `"${settings.changedAt}"` });
   };
   return html`
     <${FormDialog} title="Settings of the pool" action="Save" onClose=${onClose} onSubmit=${submit}>
@@ -71,7 +76,7 @@ function SettingsDialog({ settings, onClose }) {
       />
       <${Field}
         label="User disk paths, one on each line"
-        name="released"
+        name="paths"
         rows="3"
         value=${settings.allowedDiskPaths?.join("\n")}
         help="Users may use every file there as a disk."
@@ -80,9 +85,10 @@ function SettingsDialog({ settings, onClose }) {
   `;
 }
 
+/** @param {{ canAct: boolean, index: number }} props */
 function JoinTokens({ canAct, index }) {
-  const [secret, show] = useState(null);
-  const [problem, fail] = useState(null);
+  const [secret, setSecret] = useState(/** @type {string} */ (null));
+  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   const { value } = useReading(
     async () => (await getAll("/tokens", "tokens", { consistency: "stale" })).documents,
     "tokens",
@@ -90,9 +96,9 @@ function JoinTokens({ canAct, index }) {
   );
   const create = () =>
     request("POST", "/tokens", { body: {} }).then((answer) => {
-      show(answer.token);
-      fail(null);
-    }, fail);
+      setSecret(answer.token);
+      setProblem(null);
+    }, setProblem);
   const shown = [...(value ?? [])].reverse().slice(0, 10);
   return html`
     <${Card}
@@ -126,14 +132,14 @@ function JoinTokens({ canAct, index }) {
               <${IconButton}
                 icon="trash"
                 label=${`Revoke token ${token.id}`}
-                onClick=${() => attempt("revoke-join-token", [token.id], () => request("DELETE", `/tokens/${token.id}`))}
+                onClick=${() => attempt("revoke-join-token", [String(token.id)], () => request("DELETE", `/tokens/${part(token.id)}`))}
               />
             `}
           </li>
         `)}
       </ul>
       ${secret && html`
-        <${SecretDialog} title="Join token" text=${`ovm pool join ${secret}`} onClose=${() => show(null)}>
+        <${SecretDialog} title="Join token" text=${`ovm pool join ${secret}`} onClose=${() => setSecret(null)}>
           <p>Run this on the new server within three hours. It is not shown again.</p>
         <//>
       `}
@@ -144,13 +150,13 @@ function JoinTokens({ canAct, index }) {
 export function SettingsScreen() {
   const view = usePool();
   const session = useSession();
-  const [isChanging, change] = useState(false);
-  const [theme, choose] = useState(readTheme);
+  const [isChanging, setIsChanging] = useState(false);
+  const [shownTheme, setShownTheme] = useState(readTheme);
   const canAct = mayAct(session, "administrator") && !view.blockedReason;
   const settings = view.pool?.settings;
-  const pick = (next) => {
+  const pick = (/** @type {string} */ next) => {
     setTheme(next);
-    choose(next);
+    setShownTheme(next);
   };
   return html`
     <${Heading} title="Settings" note=${view.pool?.name} />
@@ -162,7 +168,7 @@ export function SettingsScreen() {
             ["light", "Light"],
             ["dark", "Dark"],
           ].map(([id, word]) => html`
-            <button key=${id} type="button" aria-pressed=${theme === id} onClick=${() => pick(id)}>
+            <button key=${id} type="button" aria-pressed=${shownTheme === id} onClick=${() => pick(id)}>
               ${word}
             </button>
           `)}
@@ -176,7 +182,7 @@ export function SettingsScreen() {
           title="Pool"
           actions=${
             canAct && html`
-              <${Button} kind="small" onClick=${() => change(true)}>
+              <${Button} kind="small" onClick=${() => setIsChanging(true)}>
                 Change
               <//>
             `
@@ -196,6 +202,6 @@ export function SettingsScreen() {
       <${JoinTokens} canAct=${canAct} index=${view.index} />
       <${CertificateCard} canAct=${canAct} index=${view.index} />
     </div>
-    ${isChanging && html`<${SettingsDialog} settings=${settings} onClose=${() => change(false)} />`}
+    ${isChanging && html`<${SettingsDialog} settings=${settings} onClose=${() => setIsChanging(false)} />`}
   `;
 }

@@ -14,6 +14,7 @@ import { Icon, Status } from "../components/icon.js";
 import { LargerDialog, TemplateDialog } from "../components/volume-parts.js";
 import { RepositoryMenu } from "../components/repository-parts.js";
 
+/** @param {string} file */
 const plainName = (file) => file.replace(/\.[^.]*$/, "").replace(/[^A-Za-z0-9._-]+/g, "-");
 
 const UPLOADS = {
@@ -21,20 +22,22 @@ const UPLOADS = {
   package: ["Upload a disk image", ".qcow2, .vmdk, .vhd, .img or .ova"],
 };
 
+/** @param {{ kind: "iso" | "package", mayFetch: boolean, onClose: () => void }} props */
 function UploadDialog({ kind, mayFetch, onClose }) {
-  const [share, report] = useState(null);
-  const [name, type] = useState("");
-  const [chosen, choose] = useState(null);
+  const [share, setShare] = useState(/** @type {number} */ (null));
+  const [name, setName] = useState("");
+  const [chosen, setChosen] = useState(/** @type {File} */ (null));
   return html`
     <${FormDialog}
       title=${UPLOADS[kind][0]}
       action="Upload"
       onClose=${onClose}
       onSubmit=${async (form) => {
+        /** @type {API.CreateVolume} */
         const fields = { name: form.get("name"), kind, format: form.has("raw") ? "raw" : undefined };
         if (form.get("url")) return request("POST", "/volumes", { body: { ...fields, url: form.get("url") } });
-        report(0);
-        return upload(form.get("file"), fields, report).finally(() => report(null));
+        setShare(0);
+        return upload(form.get("file"), fields, setShare).finally(() => setShare(null));
       }}>
       <label class="drop">
         <${Icon} name="upload" size=${28} />
@@ -45,8 +48,8 @@ function UploadDialog({ kind, mayFetch, onClose }) {
           name="file"
           class="hidden"
           onChange=${({ target }) => {
-            choose(target.files[0]);
-            type(plainName(target.files[0]?.name ?? ""));
+            setChosen(target.files[0]);
+            setName(plainName(target.files[0]?.name ?? ""));
           }}
         />
       </label>
@@ -56,10 +59,10 @@ function UploadDialog({ kind, mayFetch, onClose }) {
           name="url"
           type="url"
           placeholder="https://…"
-          onChange=${(event) => !name && type(plainName(event.target.value.split("/").pop()))}
+          onChange=${(event) => !name && setName(plainName(event.target.value.split("/").pop()))}
         />
       `}
-      <${Field} label="Name" name="name" value=${name} onInput=${(event) => type(event.target.value)} required />
+      <${Field} label="Name" name="name" value=${name} onInput=${(event) => setName(event.target.value)} required />
       ${kind === "iso" && html`<${Check} name="raw" label="Accept a file that is no complete ISO file" />`}
       ${share !== null && html`
         <${Progress} permille=${share * 1000} label="Upload" />
@@ -71,6 +74,7 @@ function UploadDialog({ kind, mayFetch, onClose }) {
   `;
 }
 
+/** @param {{ volume: API.Volume }} props */
 const Used = ({ volume }) => html`
   ${volume.machines.map((name, index) => html`
     ${index > 0 && ", "}
@@ -82,10 +86,14 @@ const Used = ({ volume }) => html`
   ${!volume.machines.length && !volume.template && "–"}
 `;
 
+/** @param {API.Volume} volume */
 const isDeletable = (volume) =>
   !volume.machines.length && !volume.template && !["deleting", "resizing"].includes(volume.status);
 
-/** A volume that is not complete disappears with its task. */
+/**
+ * A volume that is not complete disappears with its task.
+ * @param {{ volume: API.Volume, onClose: () => void }} props
+ */
 function DeleteDialog({ volume, onClose }) {
   const isComplete = volume.status !== "making";
   return html`
@@ -93,18 +101,22 @@ function DeleteDialog({ volume, onClose }) {
       action="delete-volume"
       names=${[volume.name]}
       onClose=${onClose}
-      onSubmit=${() => request("DELETE", isComplete ? `/volumes/${part(volume.name)}` : `/tasks/${volume.task}`)}>
+      onSubmit=${() => request("DELETE", isComplete ? `/volumes/${part(volume.name)}` : `/tasks/${part(volume.task)}`)}>
       <p>${isComplete ? "Its data stays in the bin for a day, or until the space is needed." : "It is not complete. This stops its task, and deletes what is there."}</p>
     <//>
   `;
 }
 
+/** @typedef {{ file: API.Volume, made?: Set<number> }} Unpacking */
+
 /**
  * Makes a disk from each disk image in an uploaded file. The file stays until somebody deletes it. `made`: the images that an earlier attempt
  * has used.
+ * @param {Unpacking} unpacking @param {string} name @param {boolean} isRaw
  */
 async function makeDisks({ file, made }, name, isRaw) {
   // The server explains why a file without any disk image is refused.
+  /** @type {Partial<API.PackageMember>[]} */
   const images = file.contents.members.length ? file.contents.members : [{}];
   for (const [index, image] of images.entries()) {
     if (made.has(index)) continue;
@@ -115,9 +127,12 @@ async function makeDisks({ file, made }, name, isRaw) {
   }
 }
 
-/** Uploaded disk images and OVA files, from which people make disks and templates. */
+/**
+ * Uploaded disk images and OVA files, from which people make disks and templates.
+ * @param {{ view: PoolView, canAct: boolean, run: Run }} props
+ */
 function Packages({ view, canAct, run }) {
-  const [dialog, open] = useState(null);
+  const [dialog, setDialog] = useState(/** @type {Unpacking} */ (null));
   const files = view.list("volumes").filter((volume) => volume.kind === "package");
   if (!files.length) return null;
   return html`
@@ -133,15 +148,17 @@ function Packages({ view, canAct, run }) {
           </div>
           <${Status} status=${storageStatus(file.status)} note=${file.cause} />
           ${canAct && file.status === "ready" && html`
-            <${Button} kind="small" onClick=${() => run("POST", "/templates", { name: file.name, fromPackage: file.name })}>
+            <${Button}
+              kind="small"
+              onClick=${() => run(request("POST", "/templates", { body: { name: file.name, fromPackage: file.name } }))}>
               Make a template
             <//>
-            <${Button} kind="small" onClick=${() => open({ file, made: new Set() })}>
+            <${Button} kind="small" onClick=${() => setDialog({ file, made: new Set() })}>
               Make a disk
             <//>
           `}
           ${canAct && isDeletable(file) && html`
-            <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => open({ file })} />
+            <${IconButton} icon="trash" label=${`Delete ${file.name}`} onClick=${() => setDialog({ file })} />
           `}
         </li>
       `)}
@@ -150,7 +167,7 @@ function Packages({ view, canAct, run }) {
       <${FormDialog}
         title=${`Make a disk from ${dialog.file.name}`}
         action="Create"
-        onClose=${() => open(null)}
+        onClose=${() => setDialog(null)}
         onSubmit=${(form) => makeDisks(dialog, form.get("name"), form.has("raw"))}>
         <${Field} label="Name" name="name" value=${`${dialog.file.name}-disk`} required data-focus />
         ${dialog.file.contents.members.some((image) => image.unrecognised) && html`
@@ -159,27 +176,30 @@ function Packages({ view, canAct, run }) {
       <//>
     `}
     ${dialog && !dialog.made && html`
-      <${DeleteDialog} volume=${view.volumes.get(dialog.file.id) ?? dialog.file} onClose=${() => open(null)} />
+      <${DeleteDialog} volume=${view.volumes.get(dialog.file.id) ?? dialog.file} onClose=${() => setDialog(null)} />
     `}
   `;
 }
 
+/** @param {{ view: PoolView, kind: "disk" | "iso", canAct: boolean, canApprove: boolean, run: Run }} props */
 function Volumes({ view, kind, canAct, canApprove, run }) {
-  const [dialog, open] = useState(null);
+  /** @typedef {{ volume?: API.Volume, isGrowing?: boolean, isChanging?: boolean, isDeleting?: boolean, isUpload?: boolean }} Shown */
+  const [dialog, setDialog] = useState(/** @type {Shown} */ (null));
   const volumes = view
     .list("volumes")
     .filter((volume) => (kind === "disk" ? volume.kind.includes("disk") : volume.kind === kind));
+  /** @param {API.Volume} volume @returns {MenuItem[]} */
   const menu = (volume) => [
     canApprove &&
       kind !== "disk" &&
       !volume.approved && [
         "Approve for everybody",
         "done",
-        () => run("PATCH", `/volumes/${part(volume.name)}`, { approved: true }),
+        () => run(request("PATCH", `/volumes/${part(volume.name)}`, { body: { approved: true } })),
       ],
-    kind === "disk" && ["Make it larger", "edit", () => open({ volume, isGrowing: true })],
-    ["Rename, or give to a group", "edit", () => open({ volume, isChanging: true })],
-    isDeletable(volume) && menuItem("delete-volume", () => open({ volume, isDeleting: true })),
+    kind === "disk" && ["Make it larger", "edit", () => setDialog({ volume, isGrowing: true })],
+    ["Rename, or give to a group", "edit", () => setDialog({ volume, isChanging: true })],
+    isDeletable(volume) && menuItem("delete-volume", () => setDialog({ volume, isDeleting: true })),
   ];
   const title = kind === "iso" ? "ISO files" : "Disks";
   return html`
@@ -188,15 +208,15 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
       actions=${
         canAct &&
         (kind === "iso" ? html`
-          <${Button} kind="small" icon="upload" onClick=${() => open({ isUpload: true })}>
+          <${Button} kind="small" icon="upload" onClick=${() => setDialog({ isUpload: true })}>
             Upload
           <//>
         ` : html`
           <span>
-            <${Button} kind="small" icon="upload" onClick=${() => open({ isUpload: true })}>
+            <${Button} kind="small" icon="upload" onClick=${() => setDialog({ isUpload: true })}>
               Upload
             <//>${" "}
-            <${Button} kind="small" icon="plus" onClick=${() => open({})}>
+            <${Button} kind="small" icon="plus" onClick=${() => setDialog({})}>
               New disk
             <//>
           </span>
@@ -242,15 +262,17 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
         <//>
       `}
       ${kind === "disk" && html`<${Packages} view=${view} canAct=${canAct} run=${run} />`}
-      ${dialog?.isUpload && html`<${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => open(null)} />`}
+      ${dialog?.isUpload && html`
+        <${UploadDialog} kind=${kind === "iso" ? kind : "package"} mayFetch=${canApprove} onClose=${() => setDialog(null)} />
+      `}
       ${dialog?.isDeleting && html`
-        <${DeleteDialog} volume=${view.volumes.get(dialog.volume.id) ?? dialog.volume} onClose=${() => open(null)} />
+        <${DeleteDialog} volume=${view.volumes.get(dialog.volume.id) ?? dialog.volume} onClose=${() => setDialog(null)} />
       `}
       ${dialog?.isChanging && html`
         <${FormDialog}
           title=${`Change ${dialog.volume.name}`}
           action="Save"
-          onClose=${() => open(null)}
+          onClose=${() => setDialog(null)}
           onSubmit=${(form) =>
             request("PATCH", `/volumes/${part(dialog.volume.name)}`, {
               body: { name: form.get("name"), group: form.get("group") || undefined },
@@ -260,12 +282,12 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
           <${Field} label="Group" name="group" value=${dialog.volume.group ?? ""} required=${Boolean(dialog.volume.group)} />
         <//>
       `}
-      ${dialog?.isGrowing && html`<${LargerDialog} volume=${dialog.volume} onClose=${() => open(null)} />`}
+      ${dialog?.isGrowing && html`<${LargerDialog} volume=${dialog.volume} onClose=${() => setDialog(null)} />`}
       ${dialog && !dialog.isUpload && !dialog.volume && html`
         <${FormDialog}
           title="New disk"
           action="Create"
-          onClose=${() => open(null)}
+          onClose=${() => setDialog(null)}
           onSubmit=${(form) =>
             request("POST", "/volumes", { body: { name: form.get("name"), sizeMiB: Number(form.get("size")) } })
           }>
@@ -276,12 +298,16 @@ function Volumes({ view, kind, canAct, canApprove, run }) {
     <//>
   `;
 }
+/** @param {object} properties */
 const Disks = (properties) => html`<${Volumes} kind="disk" ...${properties} />`;
+/** @param {object} properties */
 const Images = (properties) => html`<${Volumes} kind="iso" ...${properties} />`;
 
+/** @param {{ view: PoolView, canAct: boolean, canApprove: boolean, run: Run }} props */
 function Templates({ view, canAct, canApprove, run }) {
-  const [dialog, open] = useState(null);
+  const [dialog, setDialog] = useState(/** @type {string} */ (null));
   const templates = view.list("templates");
+  /** @param {API.Template} template */
   const remove = ({ name }) => {
     const disks = view.list("volumes").filter((volume) => volume.template === name);
     const details = html`<${Names} names=${disks.map((disk) => `${disk.name} (${size(disk.sizeMiB)})`)} />`;
@@ -293,10 +319,10 @@ function Templates({ view, canAct, canApprove, run }) {
       actions=${
         canAct && html`
           <span>
-            <${Button} kind="small" icon="upload" onClick=${() => open("upload")}>
+            <${Button} kind="small" icon="upload" onClick=${() => setDialog("upload")}>
               Upload
             <//>${" "}
-            <${Button} kind="small" icon="plus" onClick=${() => open("machine")}>
+            <${Button} kind="small" icon="plus" onClick=${() => setDialog("machine")}>
               From a machine
             <//>
           </span>
@@ -321,7 +347,7 @@ function Templates({ view, canAct, canApprove, run }) {
                       !template.approved && [
                         "Approve for everybody",
                         "done",
-                        () => run("PATCH", `/templates/${part(template.name)}`, { approved: true }),
+                        () => run(request("PATCH", `/templates/${part(template.name)}`, { body: { approved: true } })),
                       ],
                     menuItem("delete-template", () => remove(template)),
                   ]}
@@ -336,21 +362,22 @@ function Templates({ view, canAct, canApprove, run }) {
         <//>
       `}
       <${Packages} view=${view} canAct=${canAct} run=${run} />
-      ${dialog === "upload" && html`<${UploadDialog} kind="package" mayFetch=${canApprove} onClose=${() => open(null)} />`}
-      ${dialog === "machine" && html`<${TemplateDialog} machines=${view.list("machines")} onClose=${() => open(null)} />`}
+      ${dialog === "upload" && html`<${UploadDialog} kind="package" mayFetch=${canApprove} onClose=${() => setDialog(null)} />`}
+      ${dialog === "machine" && html`<${TemplateDialog} machines=${view.list("machines")} onClose=${() => setDialog(null)} />`}
     <//>
   `;
 }
 
+/** @param {{ view: PoolView, canApprove: boolean }} props */
 function Repositories({ view, canApprove }) {
-  const [isAdding, add] = useState(false);
+  const [isAdding, setIsAdding] = useState(false);
   const repositories = view.list("repositories");
   return html`
     <${Card}
       title="Repositories"
       actions=${
         canApprove && html`
-          <${Button} kind="small" icon="plus" onClick=${() => add(true)}>
+          <${Button} kind="small" icon="plus" onClick=${() => setIsAdding(true)}>
             Add
           <//>
         `
@@ -395,7 +422,7 @@ function Repositories({ view, canApprove }) {
         <${FormDialog}
           title="Add a repository"
           action="Add"
-          onClose=${() => add(false)}
+          onClose=${() => setIsAdding(false)}
           onSubmit=${(form) =>
             request("POST", "/repositories", {
               body: { name: form.get("name"), [form.get("kind")]: form.get("place"), takeOver: form.has("takeOver") },
@@ -421,7 +448,7 @@ function Repositories({ view, canApprove }) {
 export function StorageScreen() {
   const view = usePool();
   const session = useSession();
-  const [problem, fail] = useState(null);
+  const [problem, setProblem] = useState(/** @type {Problem} */ (null));
   if (!session.features.includes("storage"))
     return html`
       <${Heading} title="Storage" />
@@ -434,14 +461,14 @@ export function StorageScreen() {
       <${Heading} title="Storage" />
       <div class="skeleton"></div>
     `;
-  const run = (method, path, body) => request(method, path, { body }).then(() => fail(null), fail);
+  const run = (/** @type {Promise<unknown>} */ promise) => promise.then(() => setProblem(null), setProblem);
   const rights = {
     canAct: mayAct(session, "user") && !view.blockedReason,
     canApprove: mayAct(session, "manager") && !view.blockedReason,
   };
   return html`
     <${Heading} title="Storage" note=${view.isComplete && count(view.volumes.size, "file")} />
-    <${ProblemBox} problem=${problem} onDismiss=${() => fail(null)} />
+    <${ProblemBox} problem=${problem} onDismiss=${() => setProblem(null)} />
     <${Tabs}
       label="Storage"
       tabs=${{

@@ -10,13 +10,18 @@ import { attempt } from "../components/confirmation.js";
 import { Status } from "../components/icon.js";
 import { Rows } from "../components/rows.js";
 
+/** @param {API.Task} task */
 const isOpen = (task) => task.status === "running" || task.status === "waiting";
+/** @type {Record<string, [string, (task: API.Task) => boolean]>} */
 const FILTERS = {
   open: ["Running", isOpen],
   failed: ["Failed", (task) => task.status === "failed"],
   done: ["Done", (task) => task.status === "done"],
 };
-/** The pool can stop these at any time. Others only wait, or run to their end. */
+/**
+ * The pool can stop these at any time. Others only wait, or run to their end.
+ * @type {Set<API.Task["kind"]>}
+ */
 const CANCELLABLE = new Set([
   "start",
   "migrate",
@@ -26,9 +31,13 @@ const CANCELLABLE = new Set([
   "create-disks",
   "create-template",
 ]);
+/** @type {{ [kind in API.Volume["kind"]]?: string }} */
 const TABS = { disk: "disks", iso: "images", package: "templates" };
 
-/** The page with the object of a task. Nothing if the object does not exist any more. */
+/**
+ * The page with the object of a task. Nothing if the object does not exist any more.
+ * @param {API.Task} task @param {PoolView} view
+ */
 function pageOf(task, view) {
   if (task.kind.endsWith("-repository") || task.kind === "empty-bin") return "/ui/storage?tab=repositories";
   if (task.kind.endsWith("-template")) return "/ui/storage";
@@ -44,11 +53,12 @@ export function TasksScreen() {
   const session = useSession();
   const chosen = readRoute().query.get("status") ?? "";
   const tasks = view.once("tasks by age", () =>
-    [...view.tasks.values()].sort((a, b) => isOpen(b) - isOpen(a) || b.id - a.id),
+    [...view.tasks.values()].sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.id - a.id),
   );
   const shown = FILTERS[chosen] ? tasks.filter(FILTERS[chosen][1]) : tasks;
-  const cancel = (task) =>
-    attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${task.id}`));
+  const cancel = (/** @type {API.Task} */ task) =>
+    attempt("cancel-task", [`${task.id} (${taskWord(task.kind)} ${task.target})`], () => request("DELETE", `/tasks/${part(task.id)}`));
+  /** @type {Column<API.Task>[]} */
   const columns = [
     {
       id: "name",
@@ -86,7 +96,7 @@ export function TasksScreen() {
       draw: (task) => html`
         <span>
           <${Time} at=${task.startedAt} />${" "}
-          ${task.endedAt && html`<small>${duration(new Date(task.endedAt) - new Date(task.startedAt))}</small>`}
+          ${task.endedAt && html`<small>${duration(Date.parse(task.endedAt) - Date.parse(task.startedAt))}</small>`}
         </span>
       `,
     },
@@ -127,7 +137,7 @@ export function TasksScreen() {
       </div>
     </div>
     ${shown.length ? html`
-      <${Rows} label="Tasks" layout="task-rows" items=${shown} columns=${columns} keyOf=${(task) => task.id} />
+      <${Rows} label="Tasks" layout="task-rows" items=${shown} columns=${columns} />
     ` : (
       view.isComplete && !view.lacks("tasks") && html`
         <${Empty} icon="tasks" title="No tasks">Starts, stops and migrations appear here.<//>

@@ -12,9 +12,11 @@ import { Icon, Status } from "../components/icon.js";
 const RETRY = 1500;
 /** Characters of the log that a console begins with. */
 const LOG_LENGTH = 20000;
+/** @param {string} name @param {string} kind */
 const socketAddress = (name, kind) =>
   `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}/v1/vms/${part(name)}/${kind}`;
 
+/** @param {{ name: string, kind: string, state: string, place: Ref<HTMLElement>, children: Drawing }} props */
 function Frame({ name, kind, state, place, children }) {
   const view = usePool();
   const machine = view.named("machines", name);
@@ -39,7 +41,10 @@ function Frame({ name, kind, state, place, children }) {
   `;
 }
 
-/** Types a text that people have on their computer, such as a long password. */
+/**
+ * Types a text that people have on their computer, such as a long password.
+ * @param {{ onType: (text: string) => void, onClose: () => void }} props
+ */
 const TypeDialog = ({ onType, onClose }) => html`
   <${FormDialog}
     title="Type a text"
@@ -52,11 +57,17 @@ const TypeDialog = ({ onType, onClose }) => html`
   <//>
 `;
 
+/** @param {{ name: string }} props */
 export function ConsoleScreen({ name }) {
+  /** @type {Ref<HTMLElement>} */
   const place = useRef();
+  /**
+   * @type {Ref<{ isOpen?: boolean, terminal?: import("../parts/xterm.js").Terminal, socket?: WebSocket, timer?: number,
+   *   send?: (text: string) => void, resize?: () => void }>}
+   */
   const connection = useRef({});
-  const [state, report] = useState("Connecting …");
-  const [isTyping, type] = useState(false);
+  const [state, setState] = useState("Connecting …");
+  const [isTyping, setIsTyping] = useState(false);
   useStyleSheet("xterm.css");
   useLayoutEffect(() => {
     const own = connection.current;
@@ -73,10 +84,10 @@ export function ConsoleScreen({ name }) {
       const socket = new WebSocket(socketAddress(name, "console"), "ovm.console");
       own.socket = socket;
       socket.binaryType = "arraybuffer";
-      socket.onopen = () => report("Connected");
+      socket.onopen = () => setState("Connected");
       socket.onmessage = ({ data }) => own.terminal.write(typeof data === "string" ? data : new Uint8Array(data));
       socket.onclose = ({ reason }) => {
-        report(`${reason || "The connection ended."} Connecting again …`);
+        setState(`${reason || "The connection ended."} Connecting again …`);
         own.timer = setTimeout(connect, RETRY);
       };
     };
@@ -112,13 +123,13 @@ export function ConsoleScreen({ name }) {
   }, [name]);
   return html`
     <${Frame} name=${name} kind="console" state=${state} place=${place}>
-      <${Button} kind="small" onClick=${() => type(true)}>
+      <${Button} kind="small" onClick=${() => setIsTyping(true)}>
         Type a text
       <//>
       <a class="button small" href=${`/v1/vms/${part(name)}/console/log`} target="_blank">
         Log
       </a>
-      ${isTyping && html`<${TypeDialog} onType=${(text) => connection.current.send(text)} onClose=${() => type(false)} />`}
+      ${isTyping && html`<${TypeDialog} onType=${(text) => connection.current.send(text)} onClose=${() => setIsTyping(false)} />`}
     <//>
   `;
 }
@@ -128,11 +139,14 @@ const KEYSYM_SHIFT = 0xffe1;
 /** The characters that need the Shift key on a US keyboard. */
 const SHIFTED = /[A-Z~!@#$%^&*()_+{}|:"<>?]/;
 
+/** @param {{ name: string }} props */
 export function DisplayScreen({ name }) {
+  /** @type {Ref<HTMLElement>} */
   const place = useRef();
+  /** @type {Ref<{ isOpen?: boolean, screen?: import("../parts/novnc.js").default, timer?: number }>} */
   const connection = useRef({});
-  const [state, report] = useState("Connecting …");
-  const [dialog, open] = useState(null);
+  const [state, setState] = useState("Connecting …");
+  const [dialog, setDialog] = useState(/** @type {string} */ (null));
   useEffect(() => {
     const own = connection.current;
     own.isOpen = true;
@@ -143,13 +157,13 @@ export function DisplayScreen({ name }) {
       own.screen = screen;
       Object.assign(screen, { scaleViewport: true, focusOnClick: true, background: "transparent" });
       screen.addEventListener("connect", () => {
-        report("Connected");
+        setState("Connected");
         screen.focus();
       });
-      screen.addEventListener("credentialsrequired", () => open("password"));
+      screen.addEventListener("credentialsrequired", () => setDialog("password"));
       screen.addEventListener("disconnect", () => {
         if (own.isOpen) {
-          report("The connection ended. Connecting again …");
+          setState("The connection ended. Connecting again …");
           own.timer = setTimeout(connect, RETRY);
         }
       });
@@ -161,7 +175,7 @@ export function DisplayScreen({ name }) {
       own.screen?.disconnect();
     };
   }, [name]);
-  const typeText = (text) => {
+  const typeText = (/** @type {string} */ text) => {
     const { screen } = connection.current;
     for (const letter of text) {
       // QEMU presses only the key that has the letter, as on a US keyboard.
@@ -176,18 +190,18 @@ export function DisplayScreen({ name }) {
       <${Button} kind="small" onClick=${() => attempt("ctrl-alt-del", [name], () => connection.current.screen?.sendCtrlAltDel())}>
         Ctrl Alt Del
       <//>
-      <${Button} kind="small" onClick=${() => open("text")}>
+      <${Button} kind="small" onClick=${() => setDialog("text")}>
         Type a text
       <//>
       <${Button} kind="small" onClick=${() => place.current.requestFullscreen()}>
         Full screen
       <//>
-      ${dialog === "text" && html`<${TypeDialog} onType=${typeText} onClose=${() => open(null)} />`}
+      ${dialog === "text" && html`<${TypeDialog} onType=${typeText} onClose=${() => setDialog(null)} />`}
       ${dialog === "password" && html`
         <${FormDialog}
           title="Password of the display"
           action="Connect"
-          onClose=${() => open(null)}
+          onClose=${() => setDialog(null)}
           onSubmit=${(form) => {
             connection.current.screen.sendCredentials({ password: form.get("password") });
           }}>
@@ -198,5 +212,8 @@ export function DisplayScreen({ name }) {
   `;
 }
 
-/** The key of a character in X11. Characters of Latin-1 have their own number, all others a range of their own. */
+/**
+ * The key of a character in X11. Characters of Latin-1 have their own number, all others a range of their own.
+ * @param {string} letter
+ */
 const keysym = (letter) => (letter.codePointAt(0) < 0x100 ? letter.codePointAt(0) : 0x01000000 + letter.codePointAt(0));

@@ -1,0 +1,74 @@
+// The types that several modules of the pages share. The namespace API has the documents of the pool (see generate.py).
+
+/** Anything that Preact can show. */
+type Drawing = {} | null | undefined;
+type State<Value> = [Value, (next: Value | ((old: Value) => Value)) => void];
+type Ref<Value> = { current: Value };
+/** An event whose target is an element of this kind. */
+type On<Kind extends Event, Target = HTMLElement> = Kind & { target: Target; currentTarget: HTMLElement };
+/** The fields of a form that has no field for a file. */
+type Form = { get(name: string): string; getAll(name: string): string[]; has(name: string): boolean };
+
+type Problem = import("../base/api.js").Problem;
+type PoolView = import("../base/pool.js").PoolView;
+type Action = keyof typeof import("../base/dangers.js").ACTIONS;
+/** The actions that are one POST to a machine. */
+type MachineAction = Action & API.Machine["operations"][number];
+/** The fields that decide how the status of a machine looks. */
+type MachineState = Pick<API.Machine, "status" | "blockedReason" | "unmanagedDomains">;
+type ActionBody = API.StopMachine | API.MigrateMachine;
+type Session = API.BrowserSession & { hasEnded?: boolean };
+
+// Requests
+
+type Method = keyof API.Operations;
+type Path<M extends Method> = keyof API.Operations[M] & string;
+type Part<M extends Method, P extends Path<M>, Name extends string> = API.Operations[M][P][Name & keyof API.Operations[M][P]];
+type Query<M extends Method, P extends Path<M>> = Part<M, P, "query">;
+type RequestBody<M extends Method, P extends Path<M>> = Part<M, P, "body">;
+type Answer<M extends Method, P extends Path<M>> = Part<M, P, "answer">;
+/** The names of the lists in an answer. */
+type ListName<Page> = { [Name in keyof Page]-?: Page[Name] extends unknown[] ? Name : never }[keyof Page];
+
+// The live state
+
+interface Documents {
+  machines: API.Machine;
+  servers: API.Server;
+  tasks: API.Task;
+  rules: API.Rule;
+  repositories: API.Repository;
+  volumes: API.Volume;
+  templates: API.Template;
+}
+type Kind = keyof Documents;
+/** A document of any kind. Tasks have no name. */
+type Listed = { id: number; name?: string };
+type KnownDocuments = { [K in Kind]?: Map<number, Listed> };
+
+/** A message of GET /v1/watch. The pages make such messages from lists, too. `age` is in milliseconds. */
+type Change = { [K in Kind]?: Documents[K][] } & {
+  gone?: { [K in Kind]?: number[] };
+  pool?: API.Pool;
+  index?: number;
+  master?: string | null;
+  age?: number | null;
+  time?: string;
+  isComplete?: boolean;
+};
+type ConnectionState = "loading" | "connected" | "lost" | "signed-out";
+type FeedMessage = { state?: ConnectionState; change?: Change };
+type FeedCommand = { command: "start" | "join" | "stop" | "leave"; features?: Session["features"]; known?: KnownDocuments };
+
+// Parts of screens
+
+/** A form while it sends, and after a refusal. */
+type Sending = { isBusy?: boolean; problem?: Problem };
+/** Waits for a request, and shows its problem on the screen. */
+type Run = (sent: Promise<unknown>) => Promise<void>;
+/** A status as people see it. */
+type Look = { word: string; symbol: string; tone: string };
+/** An entry of a menu: word, icon, action, kind, explanation. */
+type MenuItem = [string, string, () => unknown, string?, string?];
+/** The tab key reaches only the active row, so `draw` gets the tabindex for its links. */
+type Column<Item> = { id: string; title: Drawing; draw: (item: Item, tabindex: number) => Drawing; sort?: boolean; kind?: string };
