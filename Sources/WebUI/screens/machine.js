@@ -9,11 +9,12 @@ import { mayAct, useSession } from "../base/session.js";
 import { size, taskWord } from "../base/words.js";
 import { Button, Card, Empty, Facts, Heading, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
-import { Check, Field, FormDialog, Menu } from "../components/dialog.js";
+import { Check, Menu } from "../components/dialog.js";
 import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
+import { RenameDialog } from "../components/rename.js";
 import { TemplateDialog } from "../components/volume-parts.js";
 import { Configuration } from "./machine-configuration.js";
 import { Devices } from "./machine-devices.js";
@@ -136,19 +137,8 @@ function Dialogs({ shown, machine, view, onClose }) {
     .map((volume) => `${volume.name} (${size(volume.sizeMiB)})`);
   if (shown === "migrate") return html`<${MigrateDialog} machine=${machine} onClose=${onClose} />`;
   if (shown === "rename") {
-    return html`
-      <${FormDialog}
-        title=${`Rename ${machine.name}`}
-        action="Rename"
-        onClose=${onClose}
-        onSubmit=${(form) =>
-          leaveAfter(async () => {
-            await request("PATCH", path, { body: { name: form.get("name") } }).then(arrival);
-            go(`/ui/vms/${part(form.get("name"))}`, { isReplacing: true });
-          })}>
-        <${Field} label="New name" name="name" value=${machine.name} required data-focus help="Rules follow it." />
-      <//>
-    `;
+    const send = (/** @type {string} */ name) => request("PATCH", path, { body: { name } });
+    return html`<${RenameDialog} name=${machine.name} list="/ui/vms" send=${send} help="Rules follow it." onClose=${onClose} />`;
   }
   if (shown === "delete") {
     return html`
