@@ -122,8 +122,9 @@ bench: release ## Measure writes, reads, 50 failovers, hostile clients, every ro
 	@$(MAKE) --no-print-directory deps-web
 	.build/web/bin/python Tests/Benchmarks/pages.py $(OVM) --json .build/bench-pages.json
 
-bench-peers: release ## Measure the writes and reads of ovm and of etcd at the same time
+bench-peers: release ## Compare ovm with three Incus servers and with three etcd servers, in the same run (as root)
 	Deploy/install-packages.sh peers
+	unshare --net --mount Tests/Benchmarks/pool-work.py $(OVM) --json .build/bench-pool-work.json
 	Tests/Benchmarks/bench.py $(OVM) --peers --json .build/bench-peers.json
 	Tests/Benchmarks/placement.py --peers --json .build/bench-placement.json
 

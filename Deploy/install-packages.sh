@@ -24,7 +24,7 @@ case $purpose in
   # For Tests/Benchmarks; peers has what we compare with, too. nginx, qemu-utils and the last three are for the storage. Debian also starts
   # nginx as a service: `systemctl disable --now nginx` ends that.
   benchmarks) packages=(wrk python3 nginx curl qemu-utils bubblewrap xfsprogs) ;;
-  peers) packages=(wrk python3 openssl etcd-server etcd-client ganeti-htools) ;;
+  peers) packages=(wrk python3 openssl iproute2 etcd-server etcd-client ganeti-htools incus-base incus-client) ;;
   # For programs that install-schemathesis.sh takes from PyPI.
   python) packages=(python3-venv) ;;
   # For Tests/Web. fonts-dejavu-core has the symbols of a console, and pngquant makes the pictures of the README small.
@@ -49,7 +49,17 @@ if command -v dpkg-query >/dev/null; then
     echo "Installing ${missing[*]}"
     export DEBIAN_FRONTEND=noninteractive
     apt-get update -qq
-    apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+    sources=()
+    # Debian 12 has Incus only in its backports. They come from this computer's mirror, and apt's own list of sources does not change.
+    if [[ ${missing[*]} == *incus* ]] && ! apt-cache show incus-base >/dev/null 2>&1; then
+      list=$(mktemp --suffix=.list)
+      trap 'rm -f "$list"' EXIT
+      mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Codename: bookworm' | sed -n 1p)
+      { cat /etc/apt/sources.list 2>/dev/null || true; echo "deb $mirror bookworm-backports main"; } >"$list"
+      sources=(-o "Dir::Etc::SourceList=$list")
+      apt-get "${sources[@]}" update -qq
+    fi
+    apt-get "${sources[@]}" install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
   fi
 elif [ "$purpose" = laboratory ]; then
   echo "This is not a Debian system. The laboratory takes Xen and its kernel from Debian packages: run it on Debian 12." >&2
