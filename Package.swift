@@ -37,8 +37,6 @@ let products: [String: Target.Dependency] = [
     "NIOFoundationEssentialsCompat": .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
     "NIOEmbedded": .product(name: "NIOEmbedded", package: "swift-nio"),
     "SwiftProtobuf": .product(name: "SwiftProtobuf", package: "swift-protobuf"),
-    "HTTPTypes": .product(name: "HTTPTypes", package: "swift-http-types"),
-    "HummingbirdCore": .product(name: "HummingbirdCore", package: "hummingbird"),
     "UnixSignals": .product(name: "UnixSignals", package: "swift-service-lifecycle"),
     "ArgumentParser": .product(name: "ArgumentParser", package: "swift-argument-parser"),
 ]
@@ -148,8 +146,8 @@ let services: [Target] = [
         mayImport: [
             "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
             "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics",
-            "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics", "HTTPTypes",
-            "HummingbirdCore", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
+            "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics",
+            "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
         ],
         // An asynchronous call then runs where its caller runs, which saves changes of the thread.
         settings: [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]),
@@ -246,7 +244,7 @@ let testTargets: [Target] = [
         of: "APIServer",
         alsoImport: [
             "AgentPorts", "APIDocuments", "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "AgentCore", "PoolModel",
-            "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "HummingbirdCore", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix",
+            "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix",
             "CZlib",
             "UsageRecords", "CoreMetrics", "WebPages",
         ]),
@@ -293,9 +291,6 @@ let package = Package(
         // Its default traits import Foundation, which links ICU.
         .package(url: "https://github.com/apple/swift-protobuf", from: "1.39.0", traits: []),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
-        // Only its HTTP/1.1 server is used, so its settings from files and environment variables are not built.
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
     targets: core + ports + adapters + services + executables + testTargets,

@@ -1,4 +1,3 @@
-import DequeModule
 package import PoolModel
 
 /// The newest events of a pool: at most 10,000 and 16 MiB, and of tags at most 2,000 and 2 MiB.

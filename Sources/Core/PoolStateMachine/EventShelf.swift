@@ -1,11 +1,10 @@
-import DequeModule
 import PoolModel
 
 /// The newest events of one sort, oldest first. Their number and their size are limited.
 struct EventShelf: Sendable {
     private let limit: Int
     private let byteLimit: Int
-    private(set) var events: Deque<PoolEvent> = []
+    private(set) var events = ChunkedQueue<PoolEvent>()
     private var bytes = 0
     /// The index up to which events were deleted.
     var droppedUpTo = LogIndex.zero
@@ -18,7 +17,9 @@ struct EventShelf: Sendable {
     mutating func append(_ event: PoolEvent) {
         events.append(event)
         bytes += event.size
-        while events.count > limit || bytes > byteLimit, let oldest = events.popFirst() {
+        while events.count > limit || bytes > byteLimit {
+            let oldest = events[0]
+            events.removeFirst()
             bytes -= oldest.size
             droppedUpTo = oldest.index
         }

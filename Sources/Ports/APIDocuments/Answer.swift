@@ -18,25 +18,14 @@ package struct ResponseMeta: Codable, Hashable, Sendable {
 }
 
 extension ResponseMeta {
-    /// Adds the key `meta` to the JSON of a document. The document must be an object. It uses no encoder, because every
-    /// answer has this key.
-    package func joined(to document: [UInt8]) -> [UInt8] {
+    /// Adds the key `meta` to the JSON of a document, which must be an object. An entity tag is the digest of the bytes without `meta`, so
+    /// this saves a second encoding.
+    package func joined(to document: [UInt8]) throws -> [UInt8] {
         precondition(document.first == UInt8(ascii: "{"), "an answer's document is no JSON object")
         var json: [UInt8] = []
         json.reserveCapacity(document.count + 128)
-        json.append(contentsOf: "{\"meta\":{\"index\":".utf8)
-        json.append(contentsOf: String(index).utf8)
-        if let master {
-            json.append(contentsOf: ",\"master\":".utf8)
-            APIJSON.appendQuoted(master, to: &json)
-        }
-        if let servers {
-            json.append(contentsOf: ",\"servers\":".utf8)
-            json.append(contentsOf: String(servers).utf8)
-        }
-        json.append(contentsOf: ",\"term\":".utf8)
-        json.append(contentsOf: String(term).utf8)
-        json.append(UInt8(ascii: "}"))
+        json.append(contentsOf: "{\"meta\":".utf8)
+        json.append(contentsOf: try APIJSON.bytes(of: self))
         if document.dropFirst().first != UInt8(ascii: "}") { json.append(UInt8(ascii: ",")) }
         json.append(contentsOf: document.dropFirst())
         return json

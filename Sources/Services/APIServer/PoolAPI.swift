@@ -34,7 +34,7 @@ package final class PoolAPI: Sendable {
     let logins = LoginRateLimiter()
     let metrics: APIMetrics
     let writes = WriteRateLimiter()
-    private let lanes = AccountLanes()
+    let lanes = AccountLanes()
     let table = RouteTable(routes: PoolAPI.routes)
 
     /// - Parameters:

@@ -1,82 +1,86 @@
-import RaftCore
+import Synchronization
 package import AgentCore
 package import AgentPorts
 package import PoolModel
 package import PoolStateMachine
 
+/// A linearizable read that waits for its index.
+struct PendingRead {
+    let answer: PendingAnswer<GatewayRead<StateCopy>>
+    /// The entry that the reader will try on its copy.
+    let entry: PoolEntry?
+}
+
 extension AgentLoop: PoolGateway {
-    package func write(
+    package nonisolated(nonsending) func write(
         _ command: PoolCommand, principal: Principal, reason: String, idempotency: IdempotencyKey?, expected: LogIndex?
     ) async -> GatewayWrite {
-        await withCheckedContinuation { continuation in
-            startWrite(command, principal, reason, idempotency, expected) { continuation.resume(returning: $0) }
+        let (client, answer) = (makeClient(), PendingAnswer<GatewayWrite>())
+        await handOver { loop in
+            // An agent that has ended would never answer.
+            guard !loop.hasEnded else {
+                return answer.give(GatewayWrite(answer: .notTaken(cause: Self.endingCause), context: loop.answerContext()))
+            }
+            loop.writes[client] = answer
+            loop.take(.submit(client, command, principal: principal, reason: reason, idempotency: idempotency, expected: expected))
         }
+        return await answer.value()
     }
 
     package nonisolated(nonsending) func read<Value: Sendable>(
         _ consistency: ReadConsistency, _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value
     ) async -> GatewayRead<Value> {
-        await copy(consistency) { state, _ in state.forReaders() }.map(body)
+        guard consistency == .stale else { return await confirmedCopy(trying: nil).map { body($0.state, $1) } }
+        let (copy, hasEnded) = await shared.copy()
+        guard !hasEnded else { return .refused(cause: Self.endingCause, copy.context) }
+        let context = copy.context(at: ports.clock.now().monotonic)
+        return .value(body(copy.state, context), context)
     }
 
     package nonisolated(nonsending) func rehearse(_ entry: PoolEntry) async -> GatewayRead<PoolRefusal?> {
-        await copy(.linearizable) { state, _ in state.forReaders(trying: entry) }.map { state, _ in state.refusal(of: entry) }
+        await confirmedCopy(trying: entry).map { copy, _ in copy.state.refusal(of: entry) }
     }
 
-    /// The only part of a read that runs on the loop. A copy shares its tables with the state, so its cost does not grow with the pool.
-    private func copy(_ consistency: ReadConsistency, _ body: @escaping @Sendable (PoolState, AnswerContext) -> PoolState) async
-        -> GatewayRead<PoolState>
-    {
-        if consistency == .stale { return lookStale(body) }
-        let client = makeClient()
+    /// Passes a request to the loop, together with those of other tasks.
+    ///
+    /// The caller first lets the tasks that wait for its thread add their requests. So the loop wakes once for all of them, and they share
+    /// a write to the disk and a message to each peer. Each caller passes on the whole inbox, so a busy thread delays no other one.
+    private nonisolated(nonsending) func handOver(_ request: @escaping @Sendable (isolated AgentLoop) -> Void) async {
+        inbox.withLock { $0.append(request) }
+        await Task.yield()
+        let requests = inbox.withLock { inbox in
+            defer { inbox = [] }
+            return inbox
+        }
+        if !requests.isEmpty { onLoop { loop in for request in requests { request(loop) } } }
+    }
+
+    /// Returns a copy of the state that has every write that was acknowledged before this call.
+    private nonisolated(nonsending) func confirmedCopy(trying entry: PoolEntry?) async -> GatewayRead<StateCopy> {
+        let (client, answer) = (makeClient(), PendingAnswer<GatewayRead<StateCopy>>())
+        await handOver { loop in
+            guard !loop.hasEnded else { return answer.give(.refused(cause: Self.endingCause, loop.answerContext())) }
+            guard !answer.isGiven else { return }
+            loop.reads[client] = PendingRead(answer: answer, entry: entry)
+            loop.take(.read(client, .linearizable))
+        }
         return await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
-                startRead(client, body) { continuation.resume(returning: $0) }
-            }
+            await answer.value()
         } onCancel: {
-            // The read is already registered, because that happened on the loop without a suspension.
-            onLoop { $0.abandonRead(client) }
-        }
-    }
-
-    private func startWrite(
-        _ command: PoolCommand, _ principal: Principal, _ reason: String, _ idempotency: IdempotencyKey?, _ expected: LogIndex?,
-        _ done: @escaping @Sendable (GatewayWrite) -> Void
-    ) {
-        // An agent that has ended would never answer.
-        guard !hasEnded else { return done(GatewayWrite(answer: .notTaken(cause: Self.endingCause), context: answerContext(age: nil))) }
-        let client = makeClient()
-        writes[client] = done
-        take(.submit(client, command, principal: principal, reason: reason, idempotency: idempotency, expected: expected))
-    }
-
-    private func lookStale<Value: Sendable>(_ body: @Sendable (PoolState, AnswerContext) -> Value) -> GatewayRead<Value> {
-        guard !hasEnded else { return .refused(cause: Self.endingCause, answerContext(age: nil)) }
-        let context = answerContext(age: core.stateAge(at: ports.clock.now()))
-        return .value(core.lookStale { body($0, context) }, context)
-    }
-
-    private func startRead<Value: Sendable>(
-        _ client: ClientRequestID, _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value,
-        _ done: @escaping @Sendable (GatewayRead<Value>) -> Void
-    ) {
-        guard !hasEnded else { return done(.refused(cause: Self.endingCause, answerContext(age: nil))) }
-        reads[client] = { loop, answer in
-            switch answer {
-            case .ready(let age):
-                let context = loop.answerContext(age: age)
-                done(.value(loop.core.look { body($0, context) }, context))
-            case .refused(let cause): done(.refused(cause: cause, loop.answerContext(age: nil)))
+            onLoop { loop in
+                if loop.reads.removeValue(forKey: client) != nil { loop.take(.abandoned(client)) }
+                answer.give(.refused(cause: "the client has disconnected", loop.answerContext()))
             }
         }
-        take(.read(client, .linearizable))
     }
 
-    /// Discards a read whose client no longer waits.
-    private func abandonRead(_ client: ClientRequestID) {
-        guard let answer = reads.removeValue(forKey: client) else { return }
-        take(.abandoned(client))
-        answer(self, .refused(cause: "the client has disconnected"))
+    /// - Parameter confirmed: the copy for all reads that one step answers.
+    func answerRead(_ client: ClientRequestID, _ answer: ReadAnswer, sharing confirmed: inout StateCopy?) {
+        guard let read = reads.removeValue(forKey: client) else { return }
+        if case .refused(let cause) = answer { return read.answer.give(.refused(cause: cause, answerContext())) }
+        let copy = (read.entry == nil ? confirmed : nil) ?? core.confirmedCopy(trying: read.entry)
+        if read.entry == nil { confirmed = copy }
+        read.answer.give(.value(copy, copy.context))
     }
 
     package func taskProgress() async -> [TaskProgress] {
@@ -88,7 +92,7 @@ extension AgentLoop: PoolGateway {
         }
     }
 
-    package func context() async -> AnswerContext { answerContext(age: nil) }
+    package func context() async -> AnswerContext { answerContext() }
 
     package nonisolated func appliedIndexes() -> AsyncStream<LogIndex> {
         let (stream, continuation) = AsyncStream<LogIndex>.makeStream(bufferingPolicy: .bufferingNewest(1))
@@ -98,22 +102,14 @@ extension AgentLoop: PoolGateway {
 
     package func transferMastership(to target: ServerID?) async { take(.transferMastership(target: target)) }
 
-    func answerContext(age: Duration?) -> AnswerContext {
-        AnswerContext(
-            answeredBy: core.identity.server, mastership: core.mastershipStatus, index: core.state.appliedIndex, age: age,
-            isStopping: core.isStopping, voters: core.raft.configuration.voters)
-    }
+    func answerContext() -> AnswerContext { core.answerContext() }
 
-    private func makeClient() -> ClientRequestID {
-        defer { nextClient += 1 }
-        return ClientRequestID(nextClient)
-    }
+    private nonisolated func makeClient() -> ClientRequestID { ClientRequestID(nextClient.add(1, ordering: .relaxed).oldValue) }
 
     private nonisolated func addWatcher(_ continuation: AsyncStream<LogIndex>.Continuation) {
         onLoop { loop in
             guard !loop.hasEnded else { return continuation.finish() }
-            let number = loop.nextClient
-            loop.nextClient += 1
+            let number = loop.makeClient()
             loop.watchers[number] = continuation
             continuation.onTermination = { _ in self.onLoop { $0.watchers[number] = nil } }
             // A reader that ended before this does not call the closure.

@@ -6,6 +6,7 @@ package import NIOCore
 import PoolModel
 import PoolStateMachine
 import RaftCore
+import Synchronization
 
 /// Passes inputs to the core of an agent, one at a time, and carries out the effects in their order.
 ///
@@ -24,9 +25,13 @@ package actor AgentLoop {
     private var end: AgentEnd?
     private var endWaiters: [CheckedContinuation<AgentEnd, Never>] = []
 
-    var nextClient: UInt64 = 1
-    var writes: [ClientRequestID: @Sendable (GatewayWrite) -> Void] = [:]
-    var reads: [ClientRequestID: @Sendable (isolated AgentLoop, ReadAnswer) -> Void] = [:]
+    /// The state for stale reads, which need no turn of the loop.
+    let shared: SharedState
+    /// The requests that their callers have not passed to the loop yet.
+    let inbox = Mutex<[@Sendable (isolated AgentLoop) -> Void]>([])
+    let nextClient = Atomic<UInt64>(1)
+    var writes: [ClientRequestID: PendingAnswer<GatewayWrite>] = [:]
+    var reads: [ClientRequestID: PendingRead] = [:]
     var progressReads: [ClientRequestID: CheckedContinuation<[TaskProgress], Never>] = [:]
     /// The running operations that can be cancelled: those that migrate domains. The end of a sequence cancels its operation.
     private var cancellations: [DomainOperationID: AsyncStream<Never>.Continuation] = [:]
@@ -40,7 +45,7 @@ package actor AgentLoop {
     /// The organisation's certificates, in the order of the log.
     private let certificates: AsyncStream<WebCertificate?>
     private let certificateWanter: AsyncStream<WebCertificate?>.Continuation
-    var watchers: [UInt64: AsyncStream<LogIndex>.Continuation] = [:]
+    var watchers: [ClientRequestID: AsyncStream<LogIndex>.Continuation] = [:]
     /// The requests that have arrived in this turn of the event loop.
     private var gathered: [AgentInput] = []
 
@@ -51,6 +56,8 @@ package actor AgentLoop {
 
     /// - Parameter core: must not have been started yet.
     package init(core: Agent, ports: AgentPortSet, eventLoop: any EventLoop, log: Logger) {
+        var core = core
+        shared = SharedState(core.copyForStaleReads(at: ports.clock.now()))
         self.core = core
         self.ports = ports
         executor = LoopExecutor(eventLoop)
@@ -64,9 +71,7 @@ package actor AgentLoop {
     ///
     /// - Throws: `AgentHalt` if the agent must not run again until an operator acts.
     package func run() async throws {
-        let started = core.start()
-        perform(started)
-        reschedule()
+        change { core, _ in core.start() }
         let outcome = await withDiscardingTaskGroup(returning: AgentEnd.self) { group in
             group.addTask { await self.serveCalls() }
             group.addTask { await self.followHypervisor() }
@@ -124,7 +129,16 @@ package actor AgentLoop {
         guard end == nil else { return }
         if case .operationEnded(let id, _) = input { cancellations[id] = nil }
         if case .storageEnded(let attempt, _) = input { storageCancellations[attempt] = nil }
-        perform(core.step(input, at: ports.clock.now()))
+        change { core, now in core.step(input, at: now) }
+    }
+
+    /// Readers get the new state before any effect is carried out. So a client always reads its own write.
+    private func change(_ body: (inout Agent, AgentTime) -> [AgentEffect]) {
+        let now = ports.clock.now()
+        shared.withdraw()
+        let effects = body(&core, now)
+        shared.offer(core.copyForStaleReads(at: now))
+        perform(effects)
         reschedule()
     }
 
@@ -141,6 +155,7 @@ package actor AgentLoop {
     // MARK: Effects
 
     func perform(_ effects: [AgentEffect]) {
+        var confirmed: StateCopy?
         for effect in effects {
             switch effect {
             case .write(let write): store(write)
@@ -149,7 +164,7 @@ package actor AgentLoop {
             case .encodeStateSnapshot(let state, let index): callQueue.yield(.encodeStateSnapshot(state, index: index))
             case .decodeStateSnapshot(let data, let index): callQueue.yield(.decodeStateSnapshot(data, index: index, core.decoder))
             case .answerWrite(let client, let answer): answerWrite(client, answer)
-            case .answerRead(let client, let answer): reads.removeValue(forKey: client)?(self, answer)
+            case .answerRead(let client, let answer): answerRead(client, answer, sharing: &confirmed)
             case .answerProgress(let client, let tasks): progressReads.removeValue(forKey: client)?.resume(returning: tasks)
             case .listDomains(let number): callQueue.yield(.listDomains(number: number))
             case .perform(let id, let operation): begin(id, operation)
@@ -212,7 +227,7 @@ package actor AgentLoop {
     }
 
     private func answerWrite(_ client: ClientRequestID, _ answer: WriteAnswer) {
-        writes.removeValue(forKey: client)?(GatewayWrite(answer: answer, context: answerContext(age: nil)))
+        writes.removeValue(forKey: client)?.give(GatewayWrite(answer: answer, context: answerContext()))
     }
 
     private func logMastership(_ status: MastershipStatus) {
@@ -254,6 +269,7 @@ package actor AgentLoop {
     private func finish(_ outcome: AgentEnd) {
         guard end == nil else { return }
         end = outcome
+        shared.end()
         ports.volumes?.keepUploads()
         endWaiters.forEach { $0.resume(returning: outcome) }
         endWaiters = []
@@ -283,10 +299,10 @@ package actor AgentLoop {
     private func failWaitingClients() {
         let waiting = writes
         writes = [:]
-        for done in waiting.values { done(GatewayWrite(answer: .unknown(cause: Self.endingCause), context: answerContext(age: nil))) }
+        for write in waiting.values { write.give(GatewayWrite(answer: .unknown(cause: Self.endingCause), context: answerContext())) }
         let readers = reads
         reads = [:]
-        for answer in readers.values { answer(self, .refused(cause: Self.endingCause)) }
+        for read in readers.values { read.answer.give(.refused(cause: Self.endingCause, answerContext())) }
         for reader in progressReads.values { reader.resume(returning: []) }
         progressReads = [:]
         for watcher in watchers.values { watcher.finish() }

@@ -151,6 +151,10 @@ struct SlowClientTests {
         return channel
     }
 
+    private func note(_ phase: ConnectionGuard.Phase, _ channel: EmbeddedChannel) throws {
+        try channel.pipeline.syncOperations.handler(type: ConnectionGuard.self).note(phase)
+    }
+
     private func send(_ text: String, to channel: EmbeddedChannel) throws {
         try channel.writeInbound(ByteBuffer(string: text))
     }
@@ -188,10 +192,10 @@ struct SlowClientTests {
     func rests() throws {
         let channel = try channel()
         try send("GET", to: channel)
-        try channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestBegan).wait()
+        try note(.requestBegan, channel)
         channel.embeddedEventLoop.advanceTime(by: .seconds(300))
         let whileAnswering = channel.isActive
-        try channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestEnded).wait()
+        try note(.requestEnded, channel)
         channel.embeddedEventLoop.advanceTime(by: .seconds(50))
         let atRest = channel.isActive
 
@@ -221,19 +225,20 @@ struct SlowClientTests {
         #expect(nothing == nil && !slow.isActive && !silent.isActive)
     }
 
-    @Test("an empty 400 of the HTTP library becomes a problem document, but our own refusals stay unchanged")
-    func replacesBareRefusals() throws {
+    @Test("the rest of a body that nobody reads has a time limit, and gets no second answer")
+    func unreadRest() throws {
         let channel = try channel()
-        try channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestBegan).wait()
-        let ours = "HTTP/1.1 400 Bad Request\r\nContent-Length: 10\r\n\r\n"
+        channel.pipeline.fireUserInboundEventTriggered(TLSHandshakeCompleted(peer: nil, version: "TLSv1.3"))
+        try note(.requestBegan, channel)
+        try note(.restExpected, channel)
 
-        try channel.writeOutbound(ByteBuffer(string: "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"))
-        try channel.writeOutbound(ByteBuffer(string: ours))
-        let replaced = try channel.readOutbound(as: ByteBuffer.self).map { String(buffer: $0) }
-        let kept = try channel.readOutbound(as: ByteBuffer.self).map { String(buffer: $0) }
+        channel.embeddedEventLoop.advanceTime(by: .seconds(29))
+        try send("x", to: channel)
+        let before = channel.isActive
+        channel.embeddedEventLoop.advanceTime(by: .seconds(1))
 
-        #expect(replaced?.contains("application/problem+json") == true)
-        #expect(kept == ours)
+        #expect(before && !channel.isActive)
+        #expect(try channel.readOutbound(as: ByteBuffer.self) == nil)
     }
 
     @Test("each part of an upload has a time limit, but the time to store it does not count")
@@ -241,7 +246,7 @@ struct SlowClientTests {
         let channel = try channel()
         try send("PATCH", to: channel)
         func pass(_ phase: ConnectionGuard.Phase, _ seconds: Int64) throws -> Bool {
-            try channel.triggerUserOutboundEvent(phase).wait()
+            try note(phase, channel)
             channel.embeddedEventLoop.advanceTime(by: .seconds(seconds))
             return channel.isActive
         }
@@ -256,8 +261,8 @@ struct SlowClientTests {
     func silence() throws {
         let channel = try channel()
         try send("GET", to: channel)
-        try channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestBegan).wait()
-        try channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestEnded).wait()
+        try note(.requestBegan, channel)
+        try note(.requestEnded, channel)
 
         channel.embeddedEventLoop.advanceTime(by: .seconds(60))
 
@@ -268,7 +273,7 @@ struct SlowClientTests {
     func neverReads() throws {
         let channel = try channel()
         try send("GET", to: channel)
-        try channel.triggerUserOutboundEvent(ConnectionGuard.Phase.requestBegan).wait()
+        try note(.requestBegan, channel)
         func become(writable: Bool) {
             channel.isWritable = writable
             channel.pipeline.fireChannelWritabilityChanged()

@@ -145,7 +145,7 @@ struct NetworkTests {
         }
     }
 
-    @Test("pipelined requests are answered in order, both quick ones and others")
+    @Test("pipelined requests are answered in order")
     func answersInOrder() async throws {
         try await Port.with { port in
             _ = try await port.scene.createMachine()
@@ -172,26 +172,25 @@ struct NetworkTests {
         }
     }
 
-    @Test("a web page of another origin cannot use an operator's certificate for a change, by quick requests or others")
+    @Test("a web page of another origin cannot use an operator's certificate for a change")
     func refusesForeignPages() async throws {
         try await Port.with { port in
             _ = try await port.scene.createMachine()
-            // With a length, the request is quick. With chunks, it goes through the HTTP library.
-            func put(_ fields: String, isQuick: Bool) async throws -> String {
-                let length = isQuick ? "Content-Length: 3" : "Transfer-Encoding: chunked"
-                let body = isQuick ? "\"x\"" : "3\r\n\"x\"\r\n0\r\n\r\n"
+            func put(_ fields: String, hasLength: Bool) async throws -> String {
+                let length = hasLength ? "Content-Length: 3" : "Transfer-Encoding: chunked"
+                let body = hasLength ? "\"x\"" : "3\r\n\"x\"\r\n0\r\n\r\n"
                 let head = "PUT /v1/vms/web01/tags/a HTTP/1.1\r\nHost: alpha:4443\r\n\(length)\r\n\(fields)\r\n"
                 return try await port.exchange([Array((head + body).utf8)], as: "admin") { $0.hasSuffix("}\n") }
             }
 
-            for isQuick in [true, false] {
+            for hasLength in [true, false] {
                 for foreign in ["Origin: https://evil.example\r\n", "Origin: null\r\n", "Sec-Fetch-Site: same-site\r\n"] {
-                    #expect(try await put(json + foreign, isQuick: isQuick).hasPrefix("HTTP/1.1 403"), "\(foreign)")
+                    #expect(try await put(json + foreign, hasLength: hasLength).hasPrefix("HTTP/1.1 403"), "\(foreign)")
                 }
-                #expect(try await put("", isQuick: isQuick).hasPrefix("HTTP/1.1 415"))
-                #expect(try await put("Content-Type: text/plain\r\n", isQuick: isQuick).hasPrefix("HTTP/1.1 415"))
+                #expect(try await put("", hasLength: hasLength).hasPrefix("HTTP/1.1 415"))
+                #expect(try await put("Content-Type: text/plain\r\n", hasLength: hasLength).hasPrefix("HTTP/1.1 415"))
                 let own = "Origin: https://alpha:4443\r\nSec-Fetch-Site: same-origin\r\n"
-                #expect(try await put(json + own, isQuick: isQuick).hasPrefix("HTTP/1.1 200"))
+                #expect(try await put(json + own, hasLength: hasLength).hasPrefix("HTTP/1.1 200"))
             }
         }
     }

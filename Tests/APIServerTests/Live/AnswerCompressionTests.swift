@@ -12,8 +12,8 @@ struct AnswerCompressionTests {
     }
 
     @Test("a client that accepts gzip gets the same text, much shorter")
-    func compresses() async throws {
-        let reply = await AnswerCompression.compress(answer(), accepting: "br;q=1.0, gzip;q=0.8, *;q=0.1")
+    func compresses() throws {
+        let reply = AnswerCompression.compress(answer(), accepting: "br;q=1.0, gzip;q=0.8, *;q=0.1")
 
         guard case .bytes(let short) = reply.content else { throw Scene.Unexpected.stream }
         #expect(short.count < Self.text.count / 20)
@@ -23,13 +23,13 @@ struct AnswerCompressionTests {
     }
 
     @Test("other clients, short answers, errors, and answers with an entity tag get their bytes unchanged")
-    func leavesOthers() async throws {
+    func leavesOthers() throws {
         let tag = APIReply.Header("ETag", "\"7\"")
         let replies = [
-            await AnswerCompression.compress(answer(), accepting: nil), await AnswerCompression.compress(answer(), accepting: "gzip;q=0"),
-            await AnswerCompression.compress(answer([1, 2, 3]), accepting: "gzip"),
-            await AnswerCompression.compress(answer(status: 404), accepting: "gzip"),
-            await AnswerCompression.compress(answer(Self.text, [tag]), accepting: "gzip"),
+            AnswerCompression.compress(answer(), accepting: nil), AnswerCompression.compress(answer(), accepting: "gzip;q=0"),
+            AnswerCompression.compress(answer([1, 2, 3]), accepting: "gzip"),
+            AnswerCompression.compress(answer(status: 404), accepting: "gzip"),
+            AnswerCompression.compress(answer(Self.text, [tag]), accepting: "gzip"),
         ]
 
         #expect(replies.allSatisfy { reply in !reply.headers.contains { $0.name == "Content-Encoding" } })

@@ -1,37 +1,30 @@
-import HummingbirdCore
-import Logging
 import NIOCore
 import NIOPosix
-import OpenSSLTransport
 import Testing
 
 @testable import APIServer
 
-/// Each test runs in its own process, because NIO ends the process if the writer of an open connection is released.
+/// Each test runs in its own process, because NIO ends the process if a promise of a connection is never fulfilled.
 @Suite("Ending the query port while clients connect", .timeLimit(.minutes(2)))
 struct EndingServerTests {
-    @Test("an accepted connection that is never served does not end the process")
-    func unservedConnection() async {
+    @Test("the end of the server closes idle connections and streams")
+    func openConnections() async {
         await #expect(processExitsWith: .success) {
+            var clients: [NIOAsyncChannel<ByteBuffer, ByteBuffer>] = []
             try await Port.with { port in
-                let secure = SecureHTTPChannel(
-                    http: HTTP1Channel(responder: { _, _, _ in }), tls: port.tls, rateLimiter: ClientRateLimiter())
-                let group = MultiThreadedEventLoopGroup.singleton
-                let closed = group.next().makePromise(of: Void.self)
-                let server = try await ServerBootstrap(group: group)
-                    .childChannelInitializer { channel in
-                        channel.closeFuture.cascade(to: closed)
-                        return secure.setup(channel: channel, logger: Logger(label: "test")).map { _ in }
-                    }
-                    .bind(host: "127.0.0.1", port: 0).get()
-                let address = try #require(server.localAddress)
-
-                let client = try await ClientBootstrap(group: group).connect(to: address).get()
-                try await client.close()
-
-                try await closed.futureResult.get()
-                try await server.close()
+                for path in ["/healthz", "/v1/events"] {
+                    let head = "GET \(path) HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer admin-secret\r\nAccept: text/event-stream\r\n\r\n"
+                    let client = try await port.connect()
+                    clients.append(client)
+                    try await client.channel.writeAndFlush(ByteBuffer(string: head))
+                }
+                while await port.scene.gateway.watcherCount == 0 { await Task.yield() }
             }
+            var answers: [String] = []
+            for client in clients {
+                answers.append(try await client.executeThenClose { inbound, _ in try await inbound.reduce("") { $0 + String(buffer: $1) } })
+            }
+            #expect(answers.last?.hasPrefix("HTTP/1.1 200") == true)
         }
     }
 

@@ -11,20 +11,6 @@ package struct TagDocument: Codable, Hashable, Sendable {
     }
 }
 
-extension TagDocument {
-    /// The JSON that `APIJSON.encode` gives.
-    package var json: [UInt8] {
-        var json: [UInt8] = []
-        json.reserveCapacity(key.utf8.count + value.utf8.count + 24)
-        json.append(contentsOf: "{\"key\":".utf8)
-        APIJSON.appendQuoted(key, to: &json)
-        json.append(contentsOf: ",\"value\":".utf8)
-        APIJSON.appendQuoted(value, to: &json)
-        json.append(UInt8(ascii: "}"))
-        return json
-    }
-}
-
 /// The tags of a virtual machine, ordered by key (`GET /v1/vms/{name}/tags`).
 package struct TagListDocument: PagedDocument, Hashable {
     package var machine: String

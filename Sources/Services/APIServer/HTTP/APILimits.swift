@@ -23,6 +23,8 @@ package enum APILimits {
     package static let headTimeout = Duration.seconds(10)
     /// The time limit for a request's body.
     package static let bodyTimeout = Duration.seconds(30)
+    /// The bytes of a body that a connection reads before the route asks for them.
+    static let unreadBodyBytes = 65_536
     /// The bytes of an upload that are stored together. Each upload needs up to six times this much memory.
     package static let uploadPartBytes = 1_048_576
     /// The time limit for each such part. A slower connection is closed, and the client can resume.

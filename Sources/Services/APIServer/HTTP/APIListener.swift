@@ -1,5 +1,4 @@
 package import AgentPorts
-import HummingbirdCore
 package import Logging
 import NIOCore
 import NIOPosix
@@ -42,7 +41,7 @@ package struct APIListenerConfiguration: Sendable {
 package struct APIListener: Sendable {
     private let configuration: APIListenerConfiguration
     private let service: PoolAPI
-    private let logger: Logger
+    private let responder: APIResponder
 
     private let ports: AsyncStream<Int>
     private let portKnown: AsyncStream<Int>.Continuation
@@ -59,10 +58,7 @@ package struct APIListener: Sendable {
             gateway: gateway, archive: archive, issuer: configuration.issuer, clock: clock,
             requestsPerSecond: configuration.requestsPerSecond, monitoring: monitoring, review: review, consoles: consoles,
             generation: configuration.generation, audit: audit, volumes: volumes, signOn: signOn, pages: pages)
-        var filtered = logger
-        filtered.handler = CancellationLogFilter(logger.handler)
-        self.logger = filtered
-
+        responder = APIResponder(service: service, log: logger)
         (ports, portKnown) = AsyncStream.makeStream(of: Int.self, bufferingPolicy: .bufferingNewest(1))
     }
 
@@ -72,30 +68,62 @@ package struct APIListener: Sendable {
         return nil
     }
 
-    /// Serves clients until the task is cancelled.
+    /// Serves clients until the task is cancelled. Returns when all connections have closed and all requests have ended.
     ///
     /// - Throws: an error if the address cannot be used.
     package func run() async throws {
         defer { portKnown.finish() }
-        let portKnown = portKnown
-        let server = Server(
-            childChannelSetup: SecureHTTPChannel(APIResponder(service: service, log: logger), configuration.tls),
-            configuration: ServerConfiguration(
-                address: .hostname(configuration.host, port: configuration.port),
-                // This is only a second limit. `ClientRateLimiter` closes connections over its own limit at once, while connections over
-                // this one would have to wait.
-                availableConnectionsDelegate: MaximumAvailableConnections(2 * APILimits.connections, logger: logger)),
-            onServerRunning: { channel in
-                if let port = channel.localAddress?.port { portKnown.yield(port) }
-            }, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: logger)
-        do {
-            try await withThrowingDiscardingTaskGroup { group in
-                group.addTask { await service.audit.keepReporting() }
-                defer { group.cancelAll() }
-                try await server.run()
+        let (connections, accepted) = AsyncStream.makeStream(of: OpenConnection.self)
+        let listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .serverChannelOption(.backlog, value: 256)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandlers(AcceptBackoffHandler(), AcceptLimit(2 * APILimits.connections))
+                }
             }
-        } catch is CancellationError {
-            return
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.maxMessagesPerRead, value: 1)
+            // An upload needs half as many reads with a larger buffer.
+            .childChannelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 2_048, maximum: 131_072))
+            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try self.accept(channel, accepted) } }
+            .bind(host: configuration.host, port: configuration.port).get()
+        listener.closeFuture.whenComplete { _ in accepted.finish() }
+        if let port = listener.localAddress?.port { portKnown.yield(port) }
+        await withDiscardingTaskGroup { group in
+            group.addTask { await service.audit.keepReporting() }
+            for await connection in connections { group.addTask { await connection.keep() } }
+            listener.close(promise: nil)
+            group.cancelAll()
+        }
+        try await listener.closeFuture.get()
+    }
+
+    /// The error that closes a new connection.
+    private struct ConnectionRefused: Error {}
+
+    private func accept(_ channel: any Channel, _ accepted: AsyncStream<OpenConnection>.Continuation) throws {
+        let now = MonotonicInstant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds))
+        // The connection is closed before TLS starts, because this must cost less than connecting.
+        guard let permit = service.rateLimiter.enter(ClientAddress(channel.remoteAddress), at: now, close: { channel.close(promise: nil) })
+        else { throw ConnectionRefused() }
+        channel.closeFuture.whenComplete { _ in permit.leave() }
+        try channel.pipeline.syncOperations.addHandler(configuration.tls.context.makeHandler(.accepting))
+        let connection = OpenConnection(channel: channel, ended: try HTTPConnection.install(on: channel, responder, permit))
+        if case .terminated = accepted.yield(connection) { throw ConnectionRefused() }
+    }
+}
+
+private struct OpenConnection: Sendable {
+    let channel: any Channel
+    let ended: EventLoopFuture<Void>
+
+    /// Waits for the end of the connection. If the task is cancelled, the connection ends after its present answer.
+    func keep() async {
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in ended.whenComplete { _ in continuation.resume() } }
+        } onCancel: {
+            channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
         }
     }
 }

@@ -47,6 +47,16 @@ package struct APIRefusal: Error, Hashable, Sendable {
         APIRefusal(.tooLarge, cause: "The request's body is larger than \(limit) bytes.", remedy: "Send less data.")
     }
 
+    static let notHTTP = APIRefusal(
+        .badRequest, cause: "The request is not valid HTTP/1.1, or its headers are larger than \(APILimits.headerBytes) bytes.",
+        remedy: "Check the format of the request and the size of its headers.")
+
+    static let headTooSlow = APIRefusal(
+        .tooSlow, cause: "The request's headers did not arrive within \(SentenceText.span(APILimits.headTimeout)).",
+        remedy: "Check the network connection, then try again.")
+
+    static let bodyIncomplete = APIRefusal(.badRequest, cause: "The request's body is incomplete.", remedy: "Send the request again.")
+
     static let bodyTooSlow = APIRefusal(
         .tooSlow, cause: "The request's body did not arrive within \(SentenceText.span(APILimits.bodyTimeout)).",
         remedy: "Check the network connection, then try again.")

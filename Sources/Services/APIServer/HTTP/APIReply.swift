@@ -2,7 +2,7 @@ import APIDocuments
 import ConsoleStreams
 import PoolModel
 
-/// The answer to a request, independent of the HTTP library.
+/// The answer to a request, independent of its connection.
 package struct APIReply: Sendable {
     package var status: Int
     /// The header fields in order.
@@ -54,15 +54,15 @@ package struct APIReply: Sendable {
         encoding(document) { bytes in
             var headers = [Header("Content-Type", "application/json")] + headers
             if let version { headers.append(Header(APIHeader.entityTag, "\"\(EntityTags.tag(version: version, document: bytes))\"")) }
-            var body = answer.joined(to: bytes)
+            var body = try answer.joined(to: bytes)
             body.append(UInt8(ascii: "\n"))
             return APIReply(status: status, headers: headers, content: .bytes(body))
         }
     }
 
-    private static func encoding(_ document: some Encodable, _ reply: ([UInt8]) -> APIReply) -> APIReply {
+    private static func encoding(_ document: some Encodable, _ reply: ([UInt8]) throws -> APIReply) -> APIReply {
         do {
-            return reply(try APIJSON.bytes(of: document))
+            return try reply(try APIJSON.bytes(of: document))
         } catch {
             // Our own documents can always be encoded. If there is an error, the client still gets a valid answer.
             let text = #"{"status":500,"title":"The server could not handle the request","type":"urn:ovm:problem:internal-error"}"#

@@ -2,7 +2,7 @@ import APIDocuments
 package import OpenSSLTransport
 package import PoolModel
 
-/// A request to the query port, independent of the HTTP library. So tests can call the routes without a network.
+/// A request to the query port, independent of its connection. So tests can call the routes without a network.
 package struct APIRequest: Sendable {
     /// The part of the request before its body. Each request is copied many times, and this part never changes.
     private final class Head: Sendable {

@@ -18,7 +18,11 @@ final class AccountLanes: Sendable {
     private let lanes = Mutex<[Caller.Payer: Lane]>([:])
 
     func run<Value>(for payer: Caller.Payer, _ work: () async throws(APIRefusal) -> Value) async throws(APIRefusal) -> Value {
-        let lane = lanes.withLock { lanes in
+        try await withTaskExecutorPreference(executor(for: payer)) { () async throws(APIRefusal) in try await work() }
+    }
+
+    func executor(for payer: Caller.Payer) -> any TaskExecutor {
+        lanes.withLock { lanes -> Lane in
             if let known = lanes[payer] { return known }
             // The lanes of deleted accounts must not pile up. A running request keeps its own lane.
             if lanes.count >= APILimits.payers { lanes = [:] }
@@ -26,6 +30,5 @@ final class AccountLanes: Sendable {
             lanes[payer] = new
             return new
         }
-        return try await withTaskExecutorPreference(lane) { () async throws(APIRefusal) in try await work() }
     }
 }

@@ -89,11 +89,13 @@ extension ShownCredential {
             self = certificate.map { .certificate($0.identity, key: $0.publicKeyFingerprint) } ?? .nothing
             return
         }
-        let parts = authorization.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: true)
-        guard parts.count == 2, parts[0].lowercased() == "bearer" else {
+        let space = UInt8(ascii: " ")
+        let bytes = Array(authorization.utf8).drop { $0 == space }
+        let scheme = bytes.prefix { $0 != space }
+        guard bytes.count > scheme.count + 1, scheme.elementsEqual("bearer".utf8, by: { $0 | 0x20 == $1 }) else {
             throw APIRefusal(
                 .unauthenticated, cause: "The Authorization header has no bearer token.", remedy: "Send `Authorization: Bearer TOKEN`.")
         }
-        self = .bearer(SHA256Digest(of: Array(parts[1].drop { $0 == " " }.utf8)))
+        self = .bearer(SHA256Digest(of: Array(bytes.dropFirst(scheme.count).drop { $0 == space })))
     }
 }

@@ -1,17 +1,15 @@
-import APIDocuments
 import NIOCore
 import OpenSSLTransport
 
 /// Watches one connection between TLS and HTTP. It knows the identity of the client, and enforces the time limits.
 ///
 /// It belongs to its channel's event loop.
-final class ConnectionGuard: ChannelDuplexHandler {
+final class ConnectionGuard: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
-    typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    /// An event of a request. The responder sends it down the pipeline.
+    /// An event of a request, which `HTTPConnection` reports.
     enum Phase: Hashable, Sendable {
         case requestBegan
         /// The caller of a request is known.
@@ -20,6 +18,8 @@ final class ConnectionGuard: ChannelDuplexHandler {
         case partExpected
         /// The part has arrived, and is being stored.
         case partArrived
+        /// The answer is written. The client still has to send the rest of its body, or to close the connection.
+        case restExpected
         case requestEnded
     }
 
@@ -88,23 +88,20 @@ final class ConnectionGuard: ChannelDuplexHandler {
         context.fireUserInboundEventTriggered(event)
     }
 
-    func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
-        guard let phase = event as? Phase else {
-            context.triggerUserOutboundEvent(event, promise: promise)
-            return
-        }
+    func note(_ phase: Phase) {
         switch phase {
         case .requestBegan: requestBegan()
         case .callerKnown(let caller): if permit?.recognise(caller) == true { permit = nil }
         case .partExpected: expect(within: APILimits.uploadPartTimeout)
         case .partArrived: deadline = nil
+        case .restExpected:
+            permit?.setAnswering(false)
+            expect(within: APILimits.bodyTimeout)
         case .requestEnded: requestEnded()
         }
-        promise?.succeed(())
     }
 
-    /// Called when a complete request has arrived.
-    func requestBegan() {
+    private func requestBegan() {
         isAnswering = true
         isWithinHead = false
         hasHeadBegun = false
@@ -112,20 +109,10 @@ final class ConnectionGuard: ChannelDuplexHandler {
         permit?.setAnswering(true)
     }
 
-    func requestEnded() {
+    private func requestEnded() {
         isAnswering = false
         permit?.setAnswering(false)
         expect(within: APILimits.idleTimeout)
-    }
-
-    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        let buffer = unwrapOutboundIn(data)
-        // The HTTP library answers invalid requests with an empty 400. The client should get a problem document instead. Our own refusals
-        // always have a body.
-        let isBareRefusal =
-            buffer.readableBytesView.starts(with: Self.bareRefusal)
-            && String(buffer: buffer).lowercased().contains("\r\ncontent-length: 0\r\n")
-        context.write(wrapOutboundOut(isBareRefusal ? Self.badHead(context.channel.allocator) : buffer), promise: promise)
     }
 
     /// Starts a time limit. Single bytes do not extend it: the whole head must arrive in time.
@@ -150,37 +137,12 @@ final class ConnectionGuard: ChannelDuplexHandler {
     /// answer.
     private func giveUp(_ context: ChannelHandlerContext) {
         guard isSecure, hasHeadBegun, !isAnswering else { return context.close(promise: nil) }
-        context.writeAndFlush(wrapOutboundOut(Self.slowHead(context.channel.allocator)), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(ResponseText.closing(with: .headTooSlow)), promise: nil)
         context.close(promise: nil)
     }
 
     private func stopWaiting() {
         look?.cancel()
         readingDeadline?.cancel()
-    }
-
-    private static let bareRefusal = Array("HTTP/1.1 400 Bad Request\r\n".utf8)
-
-    private static func badHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
-        let refusal = APIRefusal(
-            .badRequest, cause: "The request is not valid HTTP/1.1, or its headers are larger than \(APILimits.headerBytes) bytes.",
-            remedy: "Check the format of the request and the size of its headers.")
-        return text(of: refusal, "400 Bad Request", allocator)
-    }
-
-    private static func slowHead(_ allocator: ByteBufferAllocator) -> ByteBuffer {
-        let refusal = APIRefusal(
-            .tooSlow, cause: "The request's headers did not arrive within \(SentenceText.span(APILimits.headTimeout)).",
-            remedy: "Check the network connection, then try again.")
-        return text(of: refusal, "408 Request Timeout", allocator)
-    }
-
-    private static func text(of refusal: APIRefusal, _ status: String, _ allocator: ByteBufferAllocator) -> ByteBuffer {
-        guard case .bytes(let body) = APIReply(refusal).content else { return ByteBuffer() }
-        var buffer = allocator.buffer(capacity: body.count + 160)
-        buffer.writeString("HTTP/1.1 \(status)\r\nConnection: close\r\nContent-Type: \(ProblemDocument.mediaType)\r\n")
-        buffer.writeString("Content-Length: \(body.count)\r\n\r\n")
-        buffer.writeBytes(body)
-        return buffer
     }
 }

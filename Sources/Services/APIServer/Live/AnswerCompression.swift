@@ -2,10 +2,10 @@ import CZlib
 
 /// Compresses long answers for clients that accept gzip. A list of 1,000 virtual machines becomes 14 times shorter.
 enum AnswerCompression {
-    /// Compresses an answer, if that is useful. This takes milliseconds, so it never runs on an event loop.
+    /// Compresses an answer, if that is useful. This takes milliseconds, so it must not run on an event loop.
     ///
     /// - Parameter accepted: the value of the header `Accept-Encoding`; nil without one.
-    @concurrent static func compress(_ reply: APIReply, accepting accepted: String?) async -> APIReply {
+    static func compress(_ reply: APIReply, accepting accepted: String?) -> APIReply {
         guard reply.status == 200, case .bytes(let bytes) = reply.content, bytes.count >= APILimits.compressedBytes,
             bytes.count <= Int(UInt32.max), isText(reply)
         else { return reply }

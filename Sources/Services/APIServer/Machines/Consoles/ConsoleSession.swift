@@ -84,7 +84,7 @@ enum WebSocketUpgrade {
     static func run(_ session: ConsoleSession, on channel: any Channel) async {
         let socket = channel.eventLoop.submit { () -> ChannelConsoleStream in
             let pipeline = channel.pipeline.syncOperations
-            // The WebSocket handlers are below the HTTP library, which sees none of the following data.
+            // The WebSocket handlers are below the decoder of HTTP, which sees none of the following data.
             let guardian = try pipeline.handler(type: ConnectionGuard.self)
             let framing = try WebSocketFraming.install(on: channel, .server, after: guardian)
             let stream = try ChannelConsoleStream(on: channel, position: .after(framing), lostCause: nil)

@@ -1,0 +1,39 @@
+package import FoundationEssentials
+
+/// The JSON encoding of all documents of the query port.
+package enum APIJSON {
+    /// The greatest number of lists and objects within each other.
+    package static let depthLimit = 64
+    /// The greatest length of a text to decode, in bytes.
+    package static let byteLimit = 64 * 1_048_576
+
+    /// Encodes a document. The keys are sorted by their bytes, so equal documents have equal bytes.
+    ///
+    /// - Throws: `EncodingError` for a number that is not finite, and for a document that is too deep.
+    package static func bytes(of document: some Encodable) throws -> [UInt8] {
+        let writer = JSONWriter()
+        try writer.write(document)
+        return writer.bytes
+    }
+
+    package static func encode(_ document: some Encodable) throws -> Data { Data(try bytes(of: document)) }
+
+    /// Decodes a document. Unknown keys are ignored.
+    ///
+    /// - Throws: `DecodingError`. Its path is empty if the text is not JSON.
+    package static func decode<Document: Decodable>(_ type: Document.Type, from data: Data) throws -> Document {
+        try JSONTreeDecoder(try data.withUnsafeBytes { try JSONParser.parse($0) }).decode(type)
+    }
+
+    /// Decodes a document, and lists the keys of its outermost object that the document does not have. Keys with null are not listed.
+    ///
+    /// - Returns: the document, and the keys in sorted order.
+    package static func decodeListingUnknownKeys<Document: Decodable>(
+        _ type: Document.Type, from bytes: [UInt8]
+    ) throws -> (document: Document, unknownKeys: [String]) {
+        let (value, read) = (try bytes.withUnsafeBytes { try JSONParser.parse($0) }, JSONTreeDecoder.ReadKeys())
+        let document = try JSONTreeDecoder(value, recording: read).decode(type)
+        guard case .object(let members) = value else { return (document, []) }
+        return (document, members.compactMap { $0.value == .null || read.keys.contains($0.key) ? nil : $0.key }.sorted())
+    }
+}
