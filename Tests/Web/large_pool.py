@@ -11,7 +11,10 @@ from urllib.parse import parse_qs, urlsplit
 
 PAGES = Path(__file__).resolve().parents[2] / "Sources" / "WebUI"
 TYPES = {".js": "text/javascript", ".css": "text/css", ".html": "text/html", ".svg": "image/svg+xml"}
-SESSION = {"features": ["storage"], "singleSignOn": False, "account": {"name": "anna", "role": "administrator", "groups": [], "hasPassword": True}}
+META = {"meta": {"index": 1, "master": "xen01", "term": 1}}
+ACCOUNT = {"name": "anna", "role": "administrator", "groups": [], "status": "active", "hasPassword": True, "hasCertificate": False,
+           "isYours": True, "seesWholePool": True, "tokenCount": 0}
+SESSION = {"features": ["storage"], "singleSignOn": False, "account": ACCOUNT} | META
 TONES = ["Running"] * 16 + ["PoweredOff"] * 3 + ["Paused"]
 BATCH = 0.1
 
@@ -40,7 +43,7 @@ def volume(number, name, kind, **more):
 
 # As in the documents of GET /v1/repositories, /v1/volumes and /v1/templates.
 STORAGE = {
-    "repositories": [{"id": 1, "name": "main", "kind": "folder", "location": "/OVS", "status": "ready", "capacityMiB": 4194304, "freeMiB": 1500000,
+    "repositories": [{"id": 1, "name": "main", "kind": "folder", "location": "/OVS", "identity": "0", "status": "ready", "capacityMiB": 4194304, "freeMiB": 1500000,
                       "servers": ["xen01", "xen02"], "volumeCount": 4}],
     "volumes": [volume(1, "web00001", "disk", machines=["web00001"]), volume(2, "debian-12.iso", "iso", sizeMiB=650),
                 volume(3, "unknown.iso", "iso", approved=False, sizeMiB=900), volume(4, "broken", "disk", status="failed", cause="The disk is full."),
@@ -56,23 +59,34 @@ class ImaginedPool:
     def __init__(self, machines, changes):
         self.chance, self.changesPerSecond = random.Random(7), changes
         free = {"memoryMiB": 5760000, "virtualCPUs": 19200, "networkKbps": 960000000}
-        self.pool = {"id": "0", "name": "large", "capacity": {"memoryMiB": 32768000, "virtualCPUs": 32768, "networkKbps": 1280000000}, "free": free, "settings": {}}
+        self.pool = {"id": "0", "name": "large", "capacity": {"memoryMiB": 32768000, "virtualCPUs": 32768, "networkKbps": 1280000000}, "free": free,
+                     "authority": "0", "formatVersion": 1, "time": "2026-01-01T00:00:00Z",
+                     "servers": {"total": 64, "reachable": 64, "inMaintenance": 0}, "machines": {"total": machines, "byStatus": {}},
+                     "settings": {"changedAt": 1, "overcommitRatio": 4, "voterLimit": 5, "voterReplacementSeconds": 600}}
         self.lists = {"machines": [machine(number, self.chance) for number in range(1, machines + 1)], "servers": [imagined_server(number) for number in range(1, 65)], "tasks": [], "rules": []} | STORAGE
         self.lists["machines"].sort(key=lambda document: document["name"])
 
     def answer(self, address):
         path, query = urlsplit(address).path, parse_qs(urlsplit(address).query)
-        extra = {"meta": {"index": 1, "master": "xen01", "term": 1}}
         word = path.split("/")[2]
         kind = {"vms": "machines"}.get(word, word) if path.count("/") == 2 else None
         kind = kind if kind in self.lists else None
         if kind is None:
-            name = path.split("/")[-1]
-            found = next((document for document in self.lists["machines"] if document["name"] == name), {"events": [], "tags": [], "through": 1})
-            return (self.pool if path == "/v1/pool" else found | {"configuration": "", "configurationVersion": "1"}) | extra
+            return self.single(path.split("/")[2:]) | META
         start, documents = int(query.get("after", ["0"])[0]), self.lists[kind]
         rest = {"next": str(start + 1000)} if start + 1000 < len(documents) else {}
-        return {kind: documents[start:start + 1000]} | rest | extra
+        return {kind: documents[start:start + 1000]} | rest | META
+
+    def single(self, parts):
+        match parts:
+            case ["pool"]:
+                return self.pool
+            case ["vms", name]:
+                found = next((document for document in self.lists["machines"] if document["name"] == name), {})
+                return found | {"configuration": "", "configurationVersion": "1"}
+            case ["vms", name, "tags"]:
+                return {"machine": name, "tags": []}
+        return {"events": [], "through": 1}
 
     def changes(self, since):
         for index in itertools.count(since + 1):

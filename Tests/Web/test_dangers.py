@@ -4,6 +4,8 @@ import json
 import pytest
 from playwright.sync_api import expect
 
+from api_schema import checked
+
 
 @pytest.fixture(scope="module")
 def twins(pool):
@@ -110,7 +112,8 @@ def test_a_template_is_deleted_only_after_a_question_that_names_its_disks(tab, p
     page = screen.open("storage")
     disks = page.request.get(f"{pool.address}v1/templates/linux").json()["disks"]
     writes = writes_of(page)
-    page.route("**/v1/templates/linux", lambda route: route.fulfill(json={}))
+    deleted = checked("DELETE /v1/templates/{name}", 200, {"meta": {"index": 1, "term": 1}})
+    page.route("**/v1/templates/linux", lambda route: route.fulfill(json=deleted))
     page.get_by_role("button", name="Actions for linux").click()
     page.get_by_role("menuitem", name="Delete").click()
     dialog = page.get_by_role("dialog", name="Delete template linux?")
@@ -151,7 +154,8 @@ def test_a_failed_request_does_not_hide_the_status(tab, pool, running, kind, sta
     pool.run("vm", "stop", "zdb1", "--force")
     screen = tab()
     page = screen.open("vms?q=zdb1")
-    problem = {"type": f"urn:ovm:problem:{kind}", "status": status, "detail": "No."}
+    problem = {"type": f"urn:ovm:problem:{kind}", "title": "Refused", "status": status, "detail": "No.", "remedy": ""}
+    checked("POST /v1/vms/{name}/start", status, problem)
     page.route("**/v1/vms/zdb1/start", lambda route: route.fulfill(status=status, json=problem))
     page.get_by_role("button", name="Start zdb1").click()
     expect(row(page, "zdb1")).to_contain_text(note)

@@ -1,10 +1,13 @@
 """The storage screens with imagined documents, because a pool seldom has all of these states at once."""
 import os
+import random
 import re
 
 import pytest
 from playwright.sync_api import expect
 
+import large_pool
+from api_schema import checked
 from conftest import ImaginedPool, Screen
 from test_screens import findings
 
@@ -14,6 +17,14 @@ def imagined():
     server = ImaginedPool("--machines", "20", "--changes", "10")
     yield server
     server.close()
+
+
+def test_the_imagined_pool_follows_the_api():
+    pool = large_pool.ImaginedPool(machines=20, changes=10)
+    name = pool.lists["machines"][0]["name"]
+    checked("GET /v1/session", 200, large_pool.SESSION)
+    for path in "pool vms vms/{name} vms/{name}/tags servers tasks rules events repositories volumes templates".split():
+        checked(f"GET /v1/{path}", 200, pool.answer(f"/v1/{path}".format(name=name)))
 
 
 def test_storage(browser, imagined):
@@ -33,7 +44,9 @@ def test_a_machine_from_a_template(browser, imagined):
     context = browser.new_context()
     screen = Screen(context, imagined.address)
     sent = []
-    screen.page.route("**/v1/vms", lambda route: (sent.append(route.request.post_data_json), route.fulfill(json={"machine": {"name": "shop01"}})))
+    machine = large_pool.machine(21, random.Random(7)) | {"name": "shop01"}
+    created = checked("POST /v1/vms", 201, {"machine": machine, "warnings": []} | large_pool.META)
+    screen.page.route("**/v1/vms", lambda route: (sent.append(route.request.post_data_json), route.fulfill(status=201, json=created)))
     page = screen.open("vms/new")
     page.get_by_role("radio", name="debian12").click()
     page.get_by_label("Name", exact=True).fill("shop01")
