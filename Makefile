@@ -2,7 +2,7 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-types screenshots demo demo-once bench bench-peers bench-xen soak simulate package test-unit test-server proto test-sanitize fuzz clean
+.PHONY: help deps build release lint format check test test-alerts test-xen test-xen-hvm test-storage test-xl test-api deps-api pages pages-if-possible deps-web test-web test-web-types screenshots demo demo-once bench bench-peers bench-xen soak simulate package test-unit test-server proto openapi test-sanitize fuzz clean
 
 # Refuses imports that Package.swift does not list. Do not disable the index, because a build of the tests finds them there.
 OPTIONS := --explicit-target-dependency-import-check error
@@ -156,6 +156,10 @@ package: deps pages ## Build ovm and ovm-client for Debian 12 and 13, in .build/
 proto: ## Generate the Protocol Buffers code again (needs protobuf-compiler and protoc-gen-swift)
 	protoc --swift_out=Sources/Adapters/WireFormat/Generated --swift_opt=Visibility=Internal \
 	  --swift_opt=UseAccessLevelOnImports=true -I Sources/Adapters/WireFormat/Schema Sources/Adapters/WireFormat/Schema/pool.proto
+
+openapi: ## Write docs/reference/openapi.json again, after a change of an endpoint or a document
+	$(BUILD_TESTS)
+	OVM_WRITE_OPENAPI=1 swift test --skip-build --filter OpenAPIFileTests
 
 deps-api: ## Install schemathesis (from PyPI) and Glewlwyd (from Debian) into .build, and python3-venv if it is missing (as root)
 	@Deploy/install-packages.sh python

@@ -85,7 +85,7 @@ let core: [Target] = [
 
 let ports: [Target] = [
     module("AgentPorts", layer: "Ports", mayImport: ["PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"]),
-    module("APIDocuments", layer: "Ports"),
+    module("APIDocuments", layer: "Ports", mayImport: ["PoolModel"]),
 ]
 
 let adapters: [Target] = [

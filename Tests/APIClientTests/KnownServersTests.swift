@@ -169,6 +169,6 @@ struct KnownServersTests {
                 peerAddress: "127.0.0.1:1", apiAddress: address, key: key, session: nil, facts: nil, capacity: none, free: none,
                 machineCount: 0, joinedAt: APITime(milliseconds: 0))
         }
-        return (try? APIJSON.encode(ServerListDocument(servers: documents))).map { String(decoding: $0, as: UTF8.self) } ?? ""
+        return (try? APIJSON.encode(Page(documents))).map { String(decoding: $0, as: UTF8.self) } ?? ""
     }
 }

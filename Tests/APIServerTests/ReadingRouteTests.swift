@@ -109,11 +109,11 @@ struct ReadingRouteTests {
     func servers() async throws {
         let scene = try await Scene()
 
-        let list = try await scene.send("GET", "/v1/servers").document(ServerListDocument.self)
+        let list = try await scene.send("GET", "/v1/servers").document(Page<ServerDocument>.self)
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
 
-        #expect(list.servers.map(\.name) == ["alpha", "beta"])
-        #expect(list.servers.map(\.isMaster) == [true, false])
+        #expect(list.elements.map(\.name) == ["alpha", "beta"])
+        #expect(list.elements.map(\.isMaster) == [true, false])
         #expect(beta.status == "active")
         #expect(beta.facts?.bridges == [BridgeDocument(name: "xenbr0", cards: ["eth0"])])
         #expect(beta.session?.number == 1)
@@ -150,7 +150,7 @@ struct ServerRouteTests {
 
         let begun = try await scene.send("PUT", "/v1/servers/beta/maintenance").document(ServerDocument.self)
         let shown = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
-        let listed = try await scene.send("GET", "/v1/servers").document(ServerListDocument.self)
+        let listed = try await scene.send("GET", "/v1/servers").document(Page<ServerDocument>.self)
         let event = try await scene.send("GET", "/v1/events?kind=maintenance-on&object=server/beta").document(EventListDocument.self)
 
         let expected = [
@@ -160,7 +160,7 @@ struct ServerRouteTests {
         ]
         #expect(begun.machines == expected)
         #expect(shown.machines == expected)
-        #expect(listed.servers.allSatisfy { $0.machines == nil })
+        #expect(listed.elements.allSatisfy { $0.machines == nil })
         #expect(
             event.events.map(\.message) == [
                 """

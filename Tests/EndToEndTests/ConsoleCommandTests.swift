@@ -111,8 +111,8 @@ struct ConsoleCommandTests {
 
     /// The running virtual machines, by server.
     private func machines() throws -> [String: [String]] {
-        let list = try APIJSON.decode(MachineListDocument.self, from: Data(try ovm("vm", "ls", "-o", "json").output.utf8))
-        return Dictionary(grouping: list.machines.filter { $0.server != nil }) { $0.server ?? "" }.mapValues { $0.map(\.name) }
+        let list = try APIJSON.decode(Page<MachineDocument>.self, from: Data(try ovm("vm", "ls", "-o", "json").output.utf8))
+        return Dictionary(grouping: list.elements.filter { $0.server != nil }) { $0.server ?? "" }.mapValues { $0.map(\.name) }
     }
 
     /// A virtual machine that is not on the first server, because the first server answers the requests.

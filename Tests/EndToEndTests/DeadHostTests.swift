@@ -33,7 +33,7 @@ struct DeadHostTests {
     private static func servers(of pool: KilledPool) throws -> [ServerDocument] {
         let listed = try pool.scene.run("server", "ls", "-o", "json", "--pool", "\(pool.folder)/pool.json")
         guard listed.status == 0 else { return [] }
-        return try APIJSON.decode(ServerListDocument.self, from: Data(listed.output.utf8)).servers
+        return try APIJSON.decode(Page<ServerDocument>.self, from: Data(listed.output.utf8)).elements
     }
 
     private static func master(of pool: KilledPool) throws -> String? { try servers(of: pool).first { $0.isMaster }?.name }

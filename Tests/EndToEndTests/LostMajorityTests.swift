@@ -57,7 +57,7 @@ struct LostMajorityTests {
         let statuses = servers.output.split(separator: "\n").map { $0.split(separator: " ").prefix(2).joined(separator: " ") }
         #expect(statuses == pool.file.servers.map { "\($0.name) \($0.name == left ? "active" : "unreachable")" }, "\(servers)")
         #expect(json.status == 0 && json.errors.hasPrefix(note))
-        #expect(try APIJSON.decode(MachineListDocument.self, from: Data(json.output.utf8)).machines.map(\.name).contains("web01"))
+        #expect(try APIJSON.decode(Page<MachineDocument>.self, from: Data(json.output.utf8)).elements.map(\.name).contains("web01"))
         #expect(fresh.status == 3 && fresh.output.isEmpty && !fresh.errors.contains("This output comes from"), "\(fresh)")
         #expect(unknown.status == 1 && unknown.errors.contains("This output comes from server"), "\(unknown)")
         let last = try #require(restarted)

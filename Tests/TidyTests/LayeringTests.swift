@@ -151,9 +151,6 @@ struct LayeringTests {
         let exceptions: [String: Int] = [
             "AgentCore.Agent": 1_600,
 
-            "APIServer.OpenAPIDocument": 1_700,
-            "APIServer.PoolAPI": 3_500,
-
             "PoolStateMachine.PoolState": 5_100,
         ]
         #expect(sizes.filter { $0.value > exceptions[$0.key] ?? 1_500 } == [:])

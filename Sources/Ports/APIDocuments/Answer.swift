@@ -1,13 +1,19 @@
-/// The pool state that an answer reflects. Each answer has it under the key `meta` and in the headers `Ovm-Master`, `Ovm-Term`,
-/// `Ovm-Index` and `Ovm-Servers`.
-package struct ResponseMeta: Codable, Hashable, Sendable {
-    /// The name of the Server Pool Master, as far as the answering server knows; absent if it knows none.
+package struct ResponseMeta: APIObject {
     package var master: String?
     package var term: UInt64
-    /// The last log index that the answering server had applied.
     package var index: UInt64
-    /// The log index at which a server last joined or was removed. A client with an older list of servers reads the list again.
     package var servers: UInt64?
+
+    package static let schema = SchemaNotes(
+        "Meta", "The pool state in the answer.",
+        [
+            Field("master", "The name of the Server Pool Master, as far as the answering server knows; absent if it knows none."),
+            Field("term", "The election that chose the master, as a number."),
+            Field("index", "The last log index that the answering server had applied."),
+            Field(
+                "servers",
+                "The log index at which a server last joined or was removed. A client with an older list of servers reads the list again."),
+        ])
 
     package init(master: String?, term: UInt64, index: UInt64, servers: UInt64? = nil) {
         self.master = master
@@ -82,10 +88,14 @@ package enum APIHeader {
     package static let reason = "Ovm-Reason"
 }
 
-/// The answer to a successful request without a result.
-package struct DoneDocument: Codable, Hashable, Sendable {
-    /// The task that continues the work, for example the deletion of files; absent if nothing is left to do.
+package struct DoneDocument: APIObject {
     package var task: UInt64?
+
+    package static let schema = SchemaNotes(
+        "Done", "The request was successful.",
+        [
+            Field("task", "The task that continues the work, for example the deletion of files; absent if nothing is left to do.")
+        ])
 
     package init(task: UInt64? = nil) { self.task = task }
 }

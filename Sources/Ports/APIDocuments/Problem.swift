@@ -1,27 +1,33 @@
-/// The reason why a request failed (RFC 9457, `application/problem+json`).
-package struct ProblemDocument: Codable, Hashable, Sendable {
-    /// The stable type: `urn:ovm:problem:` and the raw value of a `ProblemKind`.
+package struct ProblemDocument: APIObject {
     package var type: String
-    /// A short description of the type.
     package var title: String
-    /// The HTTP status.
     package var status: Int
-    /// One sentence that says what happened, and one that says what to do.
     package var detail: String
-    /// Only the sentence that says what to do.
     package var remedy: String
-    /// The stable identifier of the pool's refusal, such as `machine-name-taken`; absent if the request did not reach the pool.
     package var refusal: String?
-    /// The line of an error in a vm.cfg, counted from 1.
     package var line: Int?
-    /// The column of an error in a vm.cfg, counted from 1.
     package var column: Int?
-    /// The first log index with stored events or a stored state, after a request for an older one.
     package var firstIndex: UInt64?
-    /// The reason of each server, if no server can start the machine.
     package var servers: [ServerExplanationDocument]?
-    /// Absent if the request did not reach the pool.
     package var meta: ResponseMeta?
+
+    package static let schema = SchemaNotes(
+        "Problem", "The reason why a request failed (RFC 9457).",
+        [
+            Field("type", .problemType, "The stable type of the problem."),
+            Field("title", "A short description of the type."),
+            Field("status", "The HTTP status."),
+            Field("detail", "One sentence that says what happened, and one that says what to do."),
+            Field("remedy", "Only the sentence that says what to do."),
+            Field(
+                "refusal", .poolRefusal,
+                "The stable identifier of the pool's refusal, such as `machine-name-taken`; absent if the request did not reach the pool."),
+            Field("line", "The line of an error in a vm.cfg, counted from 1."),
+            Field("column", "The column of an error in a vm.cfg, counted from 1."),
+            Field("firstIndex", "The first log index with stored events or a stored state, after a request for an older one."),
+            Field("servers", "The reason of each server, if no server can start the machine."),
+            Field("meta", "The pool state that the refusal reflects. Absent if the request did not reach the pool."),
+        ])
 
     package init(_ kind: ProblemKind, cause: String, remedy: String) {
         type = kind.type

@@ -1,4 +1,4 @@
-import APIDocuments
+package import APIDocuments
 import FoundationEssentials
 package import NIOCore
 import NIOHTTP1
@@ -31,21 +31,43 @@ package struct PoolClient: Sendable {
     /// Closes the connections.
     package func shutdown() async { await query.shutdown() }
 
-    func read<Document: Decodable>(_ type: Document.Type, _ path: String) async throws(ClientError) -> Document {
-        var request = ClientRequest(.GET, path)
-        request.onOlderState = onOlderState
-        return try Self.decode(type, from: try await query.send(request))
+    /// Sends a request without a body.
+    ///
+    /// - Parameter values: the parameters of the endpoint's path, in order and not encoded.
+    package func call<Response: Decodable>(
+        _ endpoint: Endpoint<NoBody, Response>, _ values: String..., query: APIQuery = [:]
+    ) async throws(ClientError) -> Response {
+        try await send(endpoint.operation, to: endpoint.operation.target(values, query: query)).document
+    }
+
+    /// Sends a request with a body.
+    ///
+    /// - Parameter expected: the index of the version that a change is based on; nil for any.
+    package func call<Request: Encodable, Response: Decodable>(
+        _ endpoint: Endpoint<Request, Response>, _ values: String..., body: Request, expected: UInt64? = nil
+    ) async throws(ClientError) -> Response {
+        try await send(endpoint.operation, to: endpoint.operation.target(values), body: try Self.encode(body), expected: expected).document
+    }
+
+    /// Reads a document with the state that it reflects.
+    func readWithMeta<Response: Decodable>(
+        _ endpoint: Endpoint<NoBody, Response>, query: APIQuery = [:]
+    ) async throws(ClientError) -> Answered<Response> {
+        try await send(endpoint.operation, to: endpoint.path(query: query)).document
     }
 
     /// Reads all pages of a list.
-    func readAll<Document: PagedDocument>(_ type: Document.Type, _ path: String) async throws(ClientError) -> Document {
-        var list = try await read(type, path)
-        try await follow(&list, path)
+    package func readAll<List: PagedDocument>(
+        _ endpoint: Endpoint<NoBody, List>, _ values: String..., query: APIQuery = [:]
+    ) async throws(ClientError) -> List {
+        let path = endpoint.operation.target(values, query: query)
+        var list: List = try await send(endpoint.operation, to: path).document
+        try await follow(&list, endpoint, path)
         return list
     }
 
     /// Reads the pages after the first one.
-    func follow<Document: PagedDocument>(_ list: inout Document, _ path: String) async throws(ClientError) {
+    func follow<List: PagedDocument>(_ list: inout List, _ endpoint: Endpoint<NoBody, List>, _ path: String) async throws(ClientError) {
         var pages = 1
         while let next = list.next {
             guard pages < Self.pagesOfList else {
@@ -53,7 +75,8 @@ package struct PoolClient: Sendable {
                     cause: "The command read \(pages) pages of the list \(path) without reaching the last page.",
                     remedy: ClientError.remedyOfBug)
             }
-            list.append(try await read(Document.self, path + (path.contains("?") ? "&" : "?") + "after=\(PercentText.encode(next))"))
+            let target = path + (path.contains("?") ? "&" : "?") + "after=\(PercentText.encode(next))"
+            list.append(try await send(endpoint.operation, to: target).document)
             pages += 1
         }
     }
@@ -61,17 +84,19 @@ package struct PoolClient: Sendable {
     /// The maximum number of pages, which is far above the pool's own limits.
     private static let pagesOfList = 1_000
 
-    func write<Document: Decodable>(
-        _ type: Document.Type, _ method: HTTPMethod, _ path: String
-    ) async throws(ClientError) -> Document {
-        try Self.decodeWritten(type, from: try await query.send(.keyed(method, path, reason: reason)))
-    }
-
-    func write<Document: Decodable>(
-        _ type: Document.Type, _ method: HTTPMethod, _ path: String, _ body: some Encodable
-    ) async throws(ClientError) -> Document {
-        let data = try Self.encode(body)
-        return try Self.decodeWritten(type, from: try await query.send(.keyed(method, path, body: data, reason: reason)))
+    /// Sends the request of an operation. The kind of the operation decides how the request is repeated.
+    func send<Document: Decodable>(
+        _ operation: APIOperation, to target: String, body: Data? = nil, expected: UInt64? = nil
+    ) async throws(ClientError) -> (document: Document, response: ClientResponse) {
+        let method = HTTPMethod(rawValue: operation.method)
+        let isRead = method == .GET || operation.kind == .read
+        var request =
+            operation.kind == .write
+            ? .keyed(method, target, body: body, reason: reason, expected: expected)
+            : ClientRequest(method, target, body: body, isRepeatable: true)
+        if isRead { request.onOlderState = onOlderState }
+        let response = try await query.send(request)
+        return (isRead ? try Self.decode(Document.self, from: response) : try Self.decodeWritten(Document.self, from: response), response)
     }
 
     static func encode(_ document: some Encodable) throws(ClientError) -> Data {
@@ -91,7 +116,9 @@ package struct PoolClient: Sendable {
     }
 
     /// Decodes the answer to a write. The write was carried out, so an unreadable answer means that the outcome is unknown.
-    static func decodeWritten<Document: Decodable>(_ type: Document.Type, from response: ClientResponse) throws(ClientError) -> Document {
+    private static func decodeWritten<Document: Decodable>(_ type: Document.Type, from response: ClientResponse) throws(ClientError)
+        -> Document
+    {
         do {
             return try decode(type, from: response)
         } catch {

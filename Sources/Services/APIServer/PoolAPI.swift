@@ -8,7 +8,7 @@ package import OpenSSLTransport
 package import PoolModel
 package import WebPages
 
-/// The query port without its network: it turns requests into replies.
+/// The query port without its network: it turns requests into replies. The handlers of the resources share its parts.
 package final class PoolAPI: Sendable {
     let pool: PoolAccess
     let issuer: CurrentAuthority
@@ -33,9 +33,52 @@ package final class PoolAPI: Sendable {
     let passwords = PasswordDesk()
     let logins = LoginRateLimiter()
     let metrics: APIMetrics
-    let writes = WriteRateLimiter()
+    let callers: Callers
+    let reads: PoolReads
+    let writes: PoolWrites
     let lanes = AccountLanes()
-    let table = RouteTable(routes: PoolAPI.routes)
+    private let table = RouteTable(routes: PoolAPI.routes)
+
+    /// The routes of all resources. The OpenAPI document describes exactly these.
+    static let routes: [Route] = [
+        AccessTokenHandlers.routes,
+        AccountHandlers.routes,
+        AdoptionHandlers.routes,
+        AuthorityHandlers.routes,
+        BrowserSessionHandlers.routes,
+        CertificateHandlers.routes,
+        ConsoleHandlers.routes,
+        DeviceHandlers.routes,
+        EventHandlers.routes,
+        ExplanationHandlers.routes,
+        GroupHandlers.routes,
+        HealthHandlers.routes,
+        HistoryHandlers.routes,
+        JoinHandlers.routes,
+        MachineActionHandlers.routes,
+        MachineDraftHandlers.routes,
+        MachineHandlers.routes,
+        MetricsHandlers.routes,
+        MigrationHandlers.routes,
+        PoolHandlers.routes,
+        RepositoryFileHandlers.routes,
+        RepositoryHandlers.routes,
+        RuleHandlers.routes,
+        ServerHandlers.routes,
+        SessionHandlers.routes,
+        SignOnHandlers.routes,
+        TagHandlers.routes,
+        TaskHandlers.routes,
+        TemplateHandlers.routes,
+        TokenHandlers.routes,
+        UploadHandlers.routes,
+        UsageHandlers.routes,
+        VolumeHandlers.routes,
+        WatchHandlers.routes,
+    ].flatMap { (routes: [Route]) in routes }
+
+    /// The metrics that the factory must declare.
+    package static var countedMetrics: [MetricFamily] { APIMetrics.counted }
 
     /// - Parameters:
     ///   - gateway: connects to the pool through this server's agent.
@@ -52,7 +95,6 @@ package final class PoolAPI: Sendable {
     ///   - volumes: the storage of this server, which receives uploads; nil if this agent manages none.
     ///   - signOn: logs people in at the identity provider of their organisation.
     ///   - pages: the files of the web UI; nil if the program was built without them.
-
     package init(
         gateway: any PoolGateway, archive: any PoolArchive, issuer: CurrentAuthority, clock: any ClockPort,
         requestsPerSecond: Int = APILimits.requestsPerSecond, readyTimeout: Duration = APILimits.readyTimeout,
@@ -60,7 +102,6 @@ package final class PoolAPI: Sendable {
         consoles: (any ConsoleGateway)? = nil, generation: PoolGeneration = .first, audit: Logger? = nil,
         volumes: (any VolumePort)? = nil, signOn: any SignOnPort = NoSignOn(), pages: (any PageSource)? = nil
     ) {
-
         pool = PoolAccess(gateway, archive)
         self.issuer = issuer
         self.clock = clock
@@ -74,6 +115,9 @@ package final class PoolAPI: Sendable {
         self.audit = AuditLog(audit)
         self.signOn = signOn
         self.pages = pages
+        callers = Callers(pool, clock: clock, rateLimiter: rateLimiter, audit: self.audit)
+        reads = PoolReads(pool, clock: clock, callers: callers)
+        writes = PoolWrites(pool, clock: clock, callers: callers, reads: reads, audit: self.audit)
         metrics = APIMetrics(monitoring.factory)
         streams = ConcurrencyLimit(most: APILimits.eventStreams, mostOfPrincipal: APILimits.eventStreamsOfPrincipal)
     }
@@ -81,7 +125,7 @@ package final class PoolAPI: Sendable {
     /// Answers a request. An error becomes a problem document.
     package func reply(to request: APIRequest) async -> APIReply {
         do throws(APIRefusal) {
-            if let page = try page(for: request) {
+            if let page = try WebPageHandlers(api: self).page(for: request) {
                 metrics.began()
                 return metrics.ended("page", with: page, after: .zero)
             }
@@ -101,10 +145,10 @@ package final class PoolAPI: Sendable {
         do throws(APIRefusal) {
             reply = try await answer(routed, &caller)
         } catch {
-            if let caller { recordRefusal(error, of: caller.principal, routed.request) }
+            if let caller { audit.recordRefusal(error, of: caller.principal, routed.request) }
             reply = APIReply(routed.request.commits.corrected(error))
             if error.problem.meta != nil, routed.request.query["consistency"] == "stale" {
-                reply.headers += Self.headers(ofAge: error.stateAge, .stale)
+                reply.headers += APIReply.headers(ofAge: error.stateAge, .stale)
             }
         }
         reply.caller = caller
@@ -118,9 +162,9 @@ package final class PoolAPI: Sendable {
         try request.checkSender(of: route.mediaType)
         // An unknown caller is refused before the body is read.
         if route.access != .everyone {
-            let reader = try await reader(of: request)
+            let reader = try await callers.reader(of: request)
             caller = reader.caller
-            try admit(reader.caller)
+            try callers.admit(reader.caller)
             try route.check(reader.caller)
             request.reader = reader
             // A request that changes nothing makes no write, so the write cannot be the only place that checks the key.
@@ -128,75 +172,8 @@ package final class PoolAPI: Sendable {
         }
         let work = { [request] () async throws(APIRefusal) -> APIReply in
             let reply = try await route.handler(self, request)
-            return try Self.unchanged(reply, for: request) ?? reply
+            return try EntityTags.unchanged(reply, for: request) ?? reply
         }
         return if let caller { try await lanes.run(for: caller.payer, work) } else { try await work() }
     }
-
-    /// Finds the caller of a request in this server's own copy of the state. If the copy does not have the credential, the pool is asked.
-    /// The agent may have just started, or the credential may be new. The caller's rights are checked again when a command is applied.
-    func caller(of request: APIRequest) async throws(APIRefusal) -> Caller { try await reader(of: request).caller }
-
-    /// Finds the caller of a request, with the objects that it sees.
-    func reader(of request: APIRequest) async throws(APIRefusal) -> PoolAccess.Reader {
-        if let reader = request.reader { return reader }
-        let credential = request.credential
-        if credential == .nothing { try admitStranger(request) }
-        do throws(APIRefusal) {
-            return try await reader(showing: credential, .stale)
-        } catch {
-            guard error.problem.kind == .unauthenticated, credential != .nothing else { throw error }
-            do throws(APIRefusal) {
-                try admitStranger(request)
-                return try await reader(showing: credential, .linearizable)
-            } catch {
-                // Without a master, or after too many attempts, nobody knows yet whether the credential is wrong.
-                if error.problem.kind == .unauthenticated { recordRefusedCredential(request) }
-                throw error
-            }
-        }
-    }
-
-    private func reader(
-        showing credential: ShownCredential, _ consistency: ReadConsistency
-    ) async throws(APIRefusal) -> PoolAccess.Reader {
-        switch await pool.reader(showing: credential, at: clock.now().wall, consistency) {
-        case .value(let result, _): return try result.get()
-        case .refused(let cause, let context): throw Self.notTaken(cause, context)
-        }
-    }
-
-    /// Returns how long the account of a request is still valid; nil if it does not expire. Streams need this to end in time, because
-    /// nothing else happens in a quiet pool.
-    func remainingLife(of request: APIRequest) async -> Duration? {
-        let now = clock.now().wall
-        guard let expiry = await pool.expiry(of: request.credential) else { return nil }
-        // Without this minimum, a clock that is slightly behind would cause constant checks.
-        return max(.milliseconds(100), .milliseconds(expiry.milliseconds - now.milliseconds))
-    }
-
-    /// The refusal for a request that the agent did not take. The number of running agents matters only if the agent knows no master.
-    static func notTaken(_ cause: String, _ context: AnswerContext) -> APIRefusal {
-        noMaster(cause, suspectsMajority: context.mastership.master == nil && !context.isStopping)
-    }
-
-    static func noMaster(_ cause: String, suspectsMajority: Bool = true) -> APIRefusal {
-        let majority =
-            " If no server works, run `systemctl status ovm-agent` on each one. More than half of the voting servers must be running."
-        var refusal = APIRefusal(
-            .noMaster, cause: "The request cannot be handled at the moment. \(SentenceText.of(cause))",
-            remedy: "Try again later. Another server may be able to take the request now." + (suspectsMajority ? majority : ""))
-        refusal.retryAfterSeconds = APILimits.retryAfterSeconds
-        return refusal
-    }
-
-    static func agentStopped() -> APIRefusal {
-        var refusal = APIRefusal(
-            .noMaster, cause: "This server cannot handle the request, because its agent has stopped.", remedy: "Use another server.")
-        refusal.retryAfterSeconds = APILimits.retryAfterSeconds
-        return refusal
-    }
-
-    /// Adds a full stop to `text` if it has none.
-    static func sentence(_ text: String) -> String { text.hasSuffix(".") ? text : text + "." }
 }

@@ -58,7 +58,7 @@ package struct PoolJoin: Sendable {
         try setup.check()
         let key: PrivateKey
         do { key = try PrivateKey.generate() } catch { throw .certificate(error) }
-        let data = try await ask("/v1/join?dryRun=true", key, storage: .random())
+        let data = try await ask(API.join.path(query: ["dryRun": "true"]), key, storage: .random())
         let answer = try Self.read(JoinCheckedDocument.self, data)
         let sentence = """
             Server \(setup.name) can join pool "\(answer.poolName)" with the roles `\(answer.roles.joined(separator: "`, `"))`. \
@@ -76,7 +76,7 @@ package struct PoolJoin: Sendable {
         do {
             let attempt = try JoinAttempt.resume(in: setup.directory)
             isResumed = attempt.isResumed
-            let data = try await ask("/v1/join", attempt.key, storage: attempt.storage)
+            let data = try await ask(API.join.path(), attempt.key, storage: attempt.storage)
             isMember = true
             let answer = try Self.read(JoinAnswerDocument.self, data)
             try store(answer, attempt)

@@ -98,7 +98,7 @@ package struct Examination: Sendable {
         var own = file
         own.servers = file.servers.filter { $0.name == configuration.name }
         for position in own.servers.indices { own.servers[position].query = configuration.apiAddress }
-        let answer = await using(own) { try await $0.query.send(ClientRequest(.GET, "/healthz")) }
+        let answer = await using(own) { try await $0.query.send(ClientRequest(.GET, API.health.path())) }
         guard answer != nil else { return .failed(.agentSilent, "The agent does not answer clients on \(configuration.apiAddress).") }
         return .passed(.ports, "The agent answers clients on \(configuration.apiAddress).")
     }
@@ -114,13 +114,13 @@ package struct Examination: Sendable {
 
     private static func ask(_ file: PoolFile, about server: String) async -> PoolAnswer? {
         await using(file) { client in
-            let repositories = try await client.repositories().repositories.filter { $0.task == nil }
+            let repositories = try await client.repositories().elements.filter { $0.task == nil }
             let places = repositories.compactMap { repository in
                 RepositoryKind(rawValue: repository.kind).flatMap { kind in
                     UniqueIdentifier(repository.identity).map { RepositoryPlace(kind: kind, location: repository.location, identity: $0) }
                 }
             }
-            let own = try await client.servers().servers.first { $0.name == server }
+            let own = try await client.servers().elements.first { $0.name == server }
             return PoolAnswer(
                 repositories: places, unseen: repositories.filter(\.servers.isEmpty).map(\.location), failedChecks: own?.failedChecks ?? [])
         }

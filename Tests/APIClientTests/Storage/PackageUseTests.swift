@@ -49,7 +49,7 @@ struct PackageUseTests {
                 name: name, id: 7, kind: kind, repository: "OVS", path: "/OVS/\(name)", sizeMiB: 1, status: "ready", machines: machines)
         }
         let own = volume("own", machines: ["web01"])
-        let list = VolumeListDocument(volumes: [own, volume("data", machines: ["db01", "web01"]), volume("cd", kind: "iso", machines: [])])
+        let list = Page([own, volume("data", machines: ["db01", "web01"]), volume("cd", kind: "iso", machines: [])])
         let (volumes, data) = (try Self.text(list), try Self.text(volume("data", machines: ["db01"])))
         let gone = try Self.text(ProblemDocument(.notFound, cause: "There is no volume own.", remedy: "List them."))
         let machine = try Self.text(

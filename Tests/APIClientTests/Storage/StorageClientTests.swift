@@ -31,7 +31,7 @@ struct StorageClientTests {
 
     @Test("if only another server sees a repository, the request follows there, and only to a server of the pool")
     func followsToOtherServer() async throws {
-        let files = try Self.text(StoredFileListDocument(files: []))
+        let files = try Self.text(Page<StoredFileDocument>([]))
         let bravo = try await StandInServer(pool) { _, _ in .answer(status: 200, body: files) }
         let place = Locked("https://\(bravo.address)/v1/repositories/OVS/files?x=1")
         let problem = try Self.text(ProblemDocument(.elsewhere, cause: "Another server sees it.", remedy: "Ask that one."))
@@ -48,7 +48,7 @@ struct StorageClientTests {
         // The next server answers instead.
         let again = try await client.files(of: "OVS")
 
-        #expect(found.files.isEmpty && again.files.isEmpty)
+        #expect(found.elements.isEmpty && again.elements.isEmpty)
         #expect(bravo.heard.first?.path == "/v1/repositories/OVS/files?x=1")
         #expect(stranger.heard.isEmpty)
         await client.shutdown()

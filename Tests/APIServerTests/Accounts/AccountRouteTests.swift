@@ -18,12 +18,12 @@ struct AccountRouteTests {
         let token = try added.document(AccessTokenDocument.self)
         let read = try await scene.send("GET", "/v1/pool", credential: .bearer(Scene.digest("reader")))
         let write = try await scene.send("PUT", "/v1/servers/beta/maintenance", credential: .bearer(Scene.digest("reader")))
-        let list = try await scene.send("GET", "/v1/accounts/admin/tokens").document(AccessTokenListDocument.self)
+        let list = try await scene.send("GET", "/v1/accounts/admin/tokens").document(Page<AccessTokenDocument>.self)
         let removed = try await scene.send("DELETE", "/v1/accounts/admin/tokens/\(token.number)")
 
         #expect(added.status == 201 && token.scope == "viewer" && token.label == "inventory" && !token.isSession)
         #expect(read.status == 200 && write.status == 403)
-        #expect(list.tokens.count == 2 && list.tokens.last == token)
+        #expect(list.elements.count == 2 && list.elements.last == token)
         #expect(removed.status == 200)
         #expect(try await scene.send("GET", "/v1/pool", credential: .bearer(Scene.digest("reader"))).status == 401)
         #expect(try await scene.send("GET", "/v1/accounts/admin/tokens", as: "vera").status != 200)
@@ -89,7 +89,7 @@ struct AccountRouteTests {
         #expect(group.members == ["ulla"] && group.machineCount == 1)
         #expect(started.status == 202)
         #expect(try await scene.send("DELETE", "/v1/groups/store").status == 409)
-        #expect(try await scene.send("GET", "/v1/groups").document(GroupListDocument.self).groups.map(\.name) == ["store"])
+        #expect(try await scene.send("GET", "/v1/groups").document(Page<GroupDocument>.self).elements.map(\.name) == ["store"])
         #expect(try await scene.send("POST", "/v1/groups", #"{"name": "mine"}"#, as: "ulla").status == 403)
     }
 }

@@ -31,7 +31,7 @@ struct AccountTests {
         #expect(created.status == 201 && created.headers["Location"] == "/v1/accounts/anna")
         #expect(own.isYours && own.role == "viewer" && own.status == "active" && !own.hasCertificate)
         #expect(own.expiresAt == APITime(milliseconds: FakeClock.start + 3_600_000))
-        #expect(try list.document(AccountListDocument.self).accounts.map(\.name) == ["admin", "anna", "ulla", "vera"])
+        #expect(try list.document(Page<AccountDocument>.self).elements.map(\.name) == ["admin", "anna", "ulla", "vera"])
         #expect(!list.text.contains(Self.digest("anna")))
         #expect(replaced.status == 200 && former.status == 401 && present.status == 200 && revoked.status == 200)
         #expect(try await scene.send("GET", "/v1/pool", as: "new").status == 401)

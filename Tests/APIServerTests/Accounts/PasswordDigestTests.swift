@@ -21,7 +21,7 @@ struct PasswordDigestTests {
         let repeated = try await scene.send(method, path, body, headers: headers)
         let other = try await scene.send(method, path, form.replacing("SECRET", with: "the second long password"), headers: headers)
 
-        #expect(stored != PoolAPI.idempotencyKey(stored.key, method, path, body: Array(body.utf8)))
+        #expect(stored != PoolWrites.idempotencyKey(stored.key, method, path, body: Array(body.utf8)))
         #expect(first.status < 300 && repeated.status == first.status)
         #expect(other.status >= 400)
     }

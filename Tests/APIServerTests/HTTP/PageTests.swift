@@ -22,11 +22,11 @@ struct PageTests {
         var pages = 0
 
         while true {
-            let list: MachineListDocument = try await scene.send("GET", "/v1/vms?limit=\(limit)\(after)").document()
-            found += list.machines.map(\.name)
+            let list: Page<MachineDocument> = try await scene.send("GET", "/v1/vms?limit=\(limit)\(after)").document()
+            found += list.elements.map(\.name)
             pages += 1
             guard let next = list.next else { break }
-            #expect(list.machines.count == limit && next == list.machines.last?.name)
+            #expect(list.elements.count == limit && next == list.elements.last?.name)
             after = "&after=\(next)"
         }
 
@@ -37,13 +37,13 @@ struct PageTests {
     @Test("a page continues after an element that has been deleted")
     func survivesDeletion() async throws {
         let scene = try await sceneWithMachines()
-        let first: MachineListDocument = try await scene.send("GET", "/v1/vms?limit=2").document()
+        let first: Page<MachineDocument> = try await scene.send("GET", "/v1/vms?limit=2").document()
 
         _ = try await scene.send("DELETE", "/v1/vms/app10")
-        let second: MachineListDocument = try await scene.send("GET", "/v1/vms?limit=2&after=\(first.next ?? "")").document()
+        let second: Page<MachineDocument> = try await scene.send("GET", "/v1/vms?limit=2&after=\(first.next ?? "")").document()
 
-        #expect(first.machines.map(\.name) == ["app1", "app10"])
-        #expect(second.machines.map(\.name) == ["app2", "db"])
+        #expect(first.elements.map(\.name) == ["app1", "app10"])
+        #expect(second.elements.map(\.name) == ["app2", "db"])
     }
 
     @Test("tags with a prefix are paged by key")
@@ -64,14 +64,14 @@ struct PageTests {
         _ = try await scene.send("POST", "/v1/tokens")
         for name in ["db", "web01"] { _ = try await scene.send("POST", "/v1/vms/\(name)/start") }
 
-        let servers: ServerListDocument = try await scene.send("GET", "/v1/servers?limit=1").document()
-        let tokens: TokenListDocument = try await scene.send("GET", "/v1/tokens?limit=1").document()
-        let tasks: TaskListDocument = try await scene.send("GET", "/v1/tasks?limit=1").document()
-        let rest: TaskListDocument = try await scene.send("GET", "/v1/tasks?after=\(tasks.next ?? "")").document()
+        let servers: Page<ServerDocument> = try await scene.send("GET", "/v1/servers?limit=1").document()
+        let tokens: Page<TokenDocument> = try await scene.send("GET", "/v1/tokens?limit=1").document()
+        let tasks: Page<TaskDocument> = try await scene.send("GET", "/v1/tasks?limit=1").document()
+        let rest: Page<TaskDocument> = try await scene.send("GET", "/v1/tasks?after=\(tasks.next ?? "")").document()
 
-        #expect(servers.servers.map(\.name) == ["alpha"] && servers.next == "alpha")
-        #expect(tokens.tokens.count == 1 && tokens.next == tokens.tokens.first.map { String($0.id) })
-        #expect(tasks.tasks.map(\.target) == ["db"] && rest.tasks.map(\.target) == ["web01"] && rest.next == nil)
+        #expect(servers.elements.map(\.name) == ["alpha"] && servers.next == "alpha")
+        #expect(tokens.elements.count == 1 && tokens.next == tokens.elements.first.map { String($0.id) })
+        #expect(tasks.elements.map(\.target) == ["db"] && rest.elements.map(\.target) == ["web01"] && rest.next == nil)
     }
 
     @Test(

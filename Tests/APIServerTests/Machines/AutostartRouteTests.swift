@@ -49,7 +49,7 @@ struct AutostartRouteTests {
         _ = try await scene.send("POST", "/v1/servers/beta/declare-dead", #"{"session": 1}"#)
 
         let shown = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
-        let listed = try await scene.send("GET", "/v1/vms").document(MachineListDocument.self).machines
+        let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self).elements
         let metrics = try await scene.send("GET", "/metrics").text
         _ = try await scene.send("POST", "/v1/vms/web01/stop")
         let stopped = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)

@@ -12,7 +12,7 @@ struct LockRouteTests {
 
         let locked = try await scene.send("PUT", "/v1/vms/web01/lock").document(MachineDocument.self)
         let refused = try await scene.send("DELETE", "/v1/vms/web01")
-        let listed = try await scene.send("GET", "/v1/vms").document(MachineListDocument.self).machines
+        let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self).elements
         let unlocked = try await scene.send("DELETE", "/v1/vms/web01/lock").document(MachineDocument.self)
 
         #expect(locked.locked && locked.operations == ["start"])

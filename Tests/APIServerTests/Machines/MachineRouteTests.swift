@@ -79,8 +79,8 @@ struct MachineRouteTests {
         #expect(anywhere.machine.warnings == [on("4.17", "disk", 5), on("simulated", "vif", 4)])
         #expect(alone.warnings.filter { $0.message.contains("does not do") } == [on("4.17", "disk", 5)])
         #expect(try await scene.send("GET", "/v1/vms/web02").document(MachineDocument.self).warnings == [on("4.17", "disk", 5)])
-        let listed = try await scene.send("GET", "/v1/vms").document(MachineListDocument.self)
-        #expect(listed.machines.map(\.warnings) == [nil, nil])
+        let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self)
+        #expect(listed.elements.map(\.warnings) == [nil, nil])
     }
 
     @Test("a placed machine shows only the warnings for its server")
@@ -174,11 +174,11 @@ struct MachineRouteTests {
         let scene = try await Scene()
         _ = try await scene.createMachine()
 
-        let listed = try await scene.send("GET", "/v1/vms").document(MachineListDocument.self)
+        let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self)
         let changed = try await scene.send("PATCH", "/v1/vms/web01", #"{"memoryMiB": 2048, "preferredServers": ["beta"]}"#)
         let deleted = try await scene.send("DELETE", "/v1/vms/web01")
 
-        #expect(listed.machines.map(\.configuration) == [nil])
+        #expect(listed.elements.map(\.configuration) == [nil])
         #expect(try changed.document(MachineDocument.self).requirements.memoryMiB == 2_048)
         #expect(try changed.document(MachineDocument.self).preferredServers == ["beta"])
         #expect(deleted.status == 200)
@@ -378,10 +378,10 @@ struct MachineRouteTests {
         _ = try await scene.createMachine()
         let id = try await scene.send("POST", "/v1/vms/web01/start").document(TaskBegunDocument.self).task.id
 
-        let listed = try await scene.send("GET", "/v1/tasks").document(TaskListDocument.self)
+        let listed = try await scene.send("GET", "/v1/tasks").document(Page<TaskDocument>.self)
         let cancelled = try await scene.send("DELETE", "/v1/tasks/\(id)").document(TaskDocument.self)
 
-        #expect(listed.tasks.map(\.id) == [id])
+        #expect(listed.elements.map(\.id) == [id])
         #expect(cancelled.status == "cancelled")
         #expect(try await scene.send("GET", "/v1/tasks/\(id)").document(TaskDocument.self).hasEnded)
         #expect(try await scene.send("DELETE", "/v1/tasks/\(id)").problem?.refusal == "task-not-cancellable")

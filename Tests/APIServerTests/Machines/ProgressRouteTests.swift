@@ -19,11 +19,11 @@ struct ProgressRouteTests {
         ])
 
         let shown: TaskDocument = try await scene.send("GET", "/v1/tasks/\(id)").document()
-        let listed: TaskListDocument = try await scene.send("GET", "/v1/tasks").document()
+        let listed: Page<TaskDocument> = try await scene.send("GET", "/v1/tasks").document()
 
         let time = APITime(milliseconds: scene.gateway.clock.now().wall.milliseconds - 1_500)
         #expect(shown.progress == TaskProgressDocument(phase: "waiting for the guest to shut down", permille: 350, asOf: time))
-        #expect(listed.tasks.map(\.progress) == [shown.progress])
+        #expect(listed.elements.map(\.progress) == [shown.progress])
         #expect(begun.task.progress == nil)
     }
 

@@ -33,7 +33,7 @@ struct SelectionTests {
         _ = try await scene.send("PUT", "/v1/vms/db01/tags/role", "\"db\"")
         _ = try await scene.send("POST", "/v1/vms/web02/start")
         func names(_ query: String) async throws -> [String] {
-            try await scene.send("GET", "/v1/vms?\(query)").document(MachineListDocument.self).machines.map(\.name)
+            try await scene.send("GET", "/v1/vms?\(query)").document(Page<MachineDocument>.self).elements.map(\.name)
         }
 
         #expect(try await names("name=web*") == ["web01", "web02"])

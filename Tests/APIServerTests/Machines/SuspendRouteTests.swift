@@ -17,7 +17,7 @@ struct SuspendRouteTests {
         await scene.observe(id, .running)
 
         let running = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
-        let listed = try await scene.send("GET", "/v1/vms").document(MachineListDocument.self)
+        let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self)
         let suspended = try await scene.send("POST", "/v1/vms/web01/suspend")
         await scene.observe(id, .suspended)
         await scene.observe(id, .stopped(.requested, cause: "Its memory is in its saved state."))
@@ -29,7 +29,7 @@ struct SuspendRouteTests {
         let savedState = SavedStateDocument(server: "alpha", sharedRoot: "/OVS")
         #expect(early.status == 409 && start.status == 409)
         #expect(running.suspendsTo == savedState && running.savedState == nil && running.operations.contains("suspend"))
-        #expect(listed.machines.first?.suspendsTo == nil)
+        #expect(listed.elements.first?.suspendsTo == nil)
         #expect(suspended.status == 202 && resumed.status == 202, "\(suspended.text) \(resumed.text)")
         #expect(try resumed.document(TaskBegunDocument.self).task.kind == "resume")
         #expect(resting.status == "Suspended" && resting.savedState == savedState && resting.operations == ["resume", "stop"])

@@ -33,10 +33,11 @@ struct ReadinessTests {
         let service = PoolAPI(
             gateway: scene.gateway, archive: scene.archive, issuer: CurrentAuthority(scene.authority), clock: scene.gateway.clock,
             readyTimeout: .milliseconds(1))
+        let request = try APIRequest(method: "GET", target: "/readyz", headers: [:], credential: .nothing) { _ in [] }
 
-        await #expect(throws: APIRefusal.self) { try await service.readiness() }
+        await #expect(throws: APIRefusal.self) { try await HealthHandlers(api: service).readiness(request) }
         do throws(APIRefusal) {
-            _ = try await service.readiness()
+            _ = try await HealthHandlers(api: service).readiness(request)
         } catch {
             #expect(error.problem.status == 503 && error.retryAfterSeconds == 1)
             #expect(error.problem.detail.contains("could not catch up with the Server Pool Master within"))

@@ -19,6 +19,14 @@ struct OpenAPITests {
         "\(method) \(path.replacing("...}", with: "}")) \(identifier)"
     }
 
+    @Test("describes each key of each object once, and no other key")
+    func describesFields() {
+        for (name, object) in OpenAPIDocument.objects {
+            #expect(object.notes.fields.map(\.key).sorted() == object.properties.map(\.name).sorted(), "\(name)")
+            for text in [object.notes.summary] + object.notes.fields.map(\.description) { #expect(text.hasSuffix("."), "\(name)") }
+        }
+    }
+
     @Test("has exactly the routes of the service")
     func bothWays() throws {
         let paths = try #require(try document()["paths"] as? [String: [String: [String: Any]]])
@@ -39,7 +47,7 @@ struct OpenAPITests {
         let path = (schemas["InsertMedium"]?["properties"] as? [String: [String: Any]])?["path"]
 
         #expect(refused.isEmpty)
-        #expect(path?["pattern"] as? String == OpenAPITextForm.mediumPath.pattern)
+        #expect(path?["pattern"] as? String == ValueForm.mediumPath.pattern)
     }
 
     @Test("the documented pattern matches all cursors, and the service can read them")
@@ -50,30 +58,36 @@ struct OpenAPITests {
             PoolStateCursor(index: LogIndex(117), section: .rule, name: "spread-web"),
             PoolStateCursor(index: LogIndex(117), section: .tag, name: "web01", key: "owner/team"),
         ]
-        let form = try Regex(try #require(OpenAPITextForm.stateCursor.pattern))
+        let form = try Regex(try #require(ValueForm.stateCursor.pattern))
 
         for cursor in cursors {
             #expect(cursor.text.wholeMatch(of: form) != nil, "\(cursor.text)")
             #expect(PoolStateCursor(cursor.text) == cursor)
         }
         #expect("web".wholeMatch(of: form) == nil)
-        #expect(PoolStateCursor(OpenAPITextForm.stateCursor.example) != nil)
+        guard case .form(let documented) = ValueForm.stateCursor.schema else {
+            Issue.record("a cursor is no text")
+            return
+        }
+        #expect(PoolStateCursor(documented.example) != nil)
     }
 
     @Test("has the same query parameters and access rules as the routes")
     func parameters() throws {
-        let operations = Dictionary(uniqueKeysWithValues: OpenAPIDocument.operations.map { ($0.identifier, $0) })
+        let paths = try #require(try document()["paths"] as? [String: [String: [String: Any]]])
 
         for route in PoolAPI.routes {
-            let operation = try #require(operations[route.operation])
-            #expect(operation.query.map(\.name).sorted() == route.query.sorted(), "\(route.operation)")
-            #expect(operation.needsCredential == (route.access != .everyone), "\(route.operation)")
+            let operation = try #require(paths[route.declaration.path]?[route.method.lowercased()])
+            let parameters = try #require(operation["parameters"] as? [[String: Any]])
+            let query = parameters.filter { $0["in"] as? String == "query" }.compactMap { $0["name"] as? String }
+            #expect(query == route.query && Set(query).count == query.count, "\(route.operation)")
+            #expect((operation["security"] == nil) == (route.access != .everyone), "\(route.operation)")
         }
     }
 
     @Test("has all schemas that it refers to")
     func references() throws {
-        let schemas = Set(OpenAPIDocument.objects.map(\.name))
+        let schemas = Set(OpenAPIDocument.objects.keys)
         let text = OpenAPIDocument.text
         let used = Set(text.matches(of: /#\/components\/schemas\/([A-Za-z]+)/).map { String($0.1) })
 
@@ -182,7 +196,9 @@ struct OpenAPITests {
 
         let withSecrets = ["join", "beginSession", "beginBrowserSession", "setCertificate"]
         for operation in OpenAPIDocument.operations where !withSecrets.contains(operation.identifier) {
-            guard let body = operation.body, let example = schemas[body]?["example"] else { continue }
+            guard let body = (operation.request as? any APIObject.Type)?.schema.name, let example = schemas[body]?["example"] else {
+                continue
+            }
             let target = operation.path.replacing("{name}", with: "web01")
             let bytes = Array(try JSONSerialization.data(withJSONObject: example))
             let answer = try await scene.send(operation.method, target, bytes: bytes)
@@ -217,49 +233,22 @@ struct OpenAPITests {
             ("MachineCreated", try await scene.createMachine("web02")), ("Problem", try await scene.send("GET", "/v1/vms/none")),
         ]
 
+        let validator = SchemaValidator(document: try document())
         for (schema, answer) in answers {
             let value = try JSONSerialization.jsonObject(with: Data(answer.body), options: .fragmentsAllowed)
-            #expect(mismatches(value, .named(schema), at: schema, allowing: ["meta"]) == [])
-            #expect(SchemaValidator(document: try document()).mismatches(value, ["$ref": "#/components/schemas/\(schema)"]) == [])
+            let type = try #require(OpenAPIDocument.objects[schema])
+            #expect(undescribedKeys(value, of: type).filter { $0 != "meta" } == [], "\(schema)")
+            #expect(validator.mismatches(value, ["$ref": "#/components/schemas/\(schema)"]) == [])
         }
     }
 
-    /// Lists the differences between a value and its schema.
-    private func mismatches(_ value: Any, _ schema: OpenAPISchema, at place: String, allowing extra: Set<String> = []) -> [String] {
-        switch schema {
-        case .text: value is String ? [] : [place]
-        case .form(let form): (value as? String).map { fits($0, form) } == true ? [] : [place]
-        case .time: (value as? String).flatMap { APITime($0) } == nil ? [place] : []
-        case .integer: value is NSNumber ? [] : [place]
-        case .whole(let range): (value as? Int).map { range.contains($0) } == true ? [] : [place]
-        case .boolean: value is Bool ? [] : [place]
-        case .counts: value is [String: Int] ? [] : [place]
-        case .list(let element):
-            (value as? [Any])?.enumerated().flatMap { mismatches($1, element, at: "\(place)[\($0)]") } ?? [place]
-        case .items(let element, let count):
-            (value as? [Any]).map { count.contains($0.count) } == true ? mismatches(value, .list(element), at: place) : [place]
-        case .oneOf(let allowed): (value as? Int).map { allowed.contains($0) } == true ? [] : [place]
-        case .named(let name): mismatches(value, OpenAPIDocument.objects.first { $0.name == name }, at: place, allowing: extra)
+    /// Lists the keys that the schemas of a value and of its members lack. The validator accepts them, as a client must.
+    private func undescribedKeys(_ value: Any, of object: OpenAPIObject) -> [String] {
+        if let list = value as? [Any] { return list.flatMap { undescribedKeys($0, of: object) } }
+        return (value as? [String: Any] ?? [:]).flatMap { key, member -> [String] in
+            guard let property = object.properties.first(where: { $0.name == key }) else { return [key] }
+            guard let inner = property.schema.reference.flatMap({ OpenAPIDocument.objects[$0.schema.name] }) else { return [] }
+            return undescribedKeys(member, of: inner).map { "\(key).\($0)" }
         }
-    }
-
-    private func fits(_ text: String, _ form: OpenAPITextForm) -> Bool {
-        let isLong = form.length.map { $0.contains(text.unicodeScalars.count) } ?? true
-        let isWord = form.words.isEmpty || form.words.contains(text)
-        let matches = form.pattern.map { text.range(of: $0, options: .regularExpression) == text.startIndex..<text.endIndex } ?? true
-        return isLong && isWord && matches
-    }
-
-    private func mismatches(_ value: Any, _ object: OpenAPIObject?, at place: String, allowing extra: Set<String>) -> [String] {
-        guard let object, let members = value as? [String: Any] else { return ["\(place): no such object"] }
-        let known = Set(object.properties.map(\.name)).union(extra)
-        let unknown = members.keys.filter { !known.contains($0) }.map { "\(place).\($0) is not described" }
-        return unknown
-            + object.properties.flatMap { property -> [String] in
-                guard let member = members[property.name] else {
-                    return property.isRequired ? ["\(place).\(property.name) is missing"] : []
-                }
-                return mismatches(member, property.schema, at: "\(place).\(property.name)")
-            }
     }
 }

@@ -97,6 +97,7 @@ struct SchemaValidator {
             case "null": value is NSNull
             // JSONSerialization represents a Bool as an NSNumber.
             case "boolean": (value as? NSNumber).map { String(cString: $0.objCType) == "c" } ?? false
+            case "number": (value as? NSNumber).map { String(cString: $0.objCType) != "c" } ?? false
             case "integer": (value as? NSNumber).map { String(cString: $0.objCType) != "c" } ?? false && value is Int
             default: false
             }

@@ -41,7 +41,7 @@ struct TokenAndJoinTests {
 
         let token = try await createToken(scene, #"{"roles": ["vm"], "ttlSeconds": 3600}"#)
         let listed = try await scene.send("GET", "/v1/tokens")
-        let document = try #require(try listed.document(TokenListDocument.self).tokens.last)
+        let document = try #require(try listed.document(Page<TokenDocument>.self).elements.last)
 
         #expect(token.poolText == Scene.pool)
         #expect(token.authority == scene.authority.key.publicKeyFingerprint.bytes)

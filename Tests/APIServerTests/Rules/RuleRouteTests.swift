@@ -22,7 +22,7 @@ struct RuleRouteTests {
 
         let created = try await scene.send("POST", "/v1/rules", Self.spread)
         let rule = try created.document(RuleDocument.self)
-        let listed = try await scene.send("GET", "/v1/rules").document(RuleListDocument.self)
+        let listed = try await scene.send("GET", "/v1/rules").document(Page<RuleDocument>.self)
         let byID = try await scene.send("GET", "/v1/rules/\(rule.id)").document(RuleDocument.self)
 
         #expect(created.status == 201)
@@ -33,8 +33,8 @@ struct RuleRouteTests {
         #expect(rule.tags == ["role=web"])
         #expect(rule.members?.map(\.machine) == ["web01", "web02"])
         #expect(byID == rule)
-        #expect(listed.rules.map(\.name) == ["spread"])
-        #expect(listed.rules.map(\.members) == [nil])
+        #expect(listed.elements.map(\.name) == ["spread"])
+        #expect(listed.elements.map(\.members) == [nil])
         #expect(try await scene.send("DELETE", "/v1/rules/spread").status == 200)
         #expect(try await scene.send("GET", "/v1/rules/spread").status == 404)
         #expect(try await scene.send("DELETE", "/v1/rules/spread").status == 404)
@@ -106,14 +106,14 @@ struct RuleRouteTests {
         ] { #expect(try await scene.send("POST", "/v1/rules", body).status == 201) }
 
         let shown = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
-        let listed = try await scene.send("GET", "/v1/vms").document(MachineListDocument.self)
+        let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self)
         let changed = try await scene.send(
             "PATCH", "/v1/vms/web03", #"{"memoryMiB": 300, "addRules": ["spread", "pair"], "preferredServers": ["beta"]}"#)
         let left = try await scene.send("PATCH", "/v1/vms/web03", #"{"removeRules": ["pair"]}"#)
         let refused = try await scene.send("PATCH", "/v1/vms/web03", #"{"addRules": ["a-tag"], "memoryMiB": 400}"#)
 
         #expect(shown.rules == ["a-tag", "pair", "spread"])
-        #expect(listed.machines.map(\.rules) == [nil, nil, nil])
+        #expect(listed.elements.map(\.rules) == [nil, nil, nil])
         #expect(try changed.document(MachineDocument.self).rules == ["pair", "spread"])
         #expect(try left.document(MachineDocument.self).rules == ["spread"])
         #expect(refused.status == 409 && refused.problem?.refusal == "rule-membership")

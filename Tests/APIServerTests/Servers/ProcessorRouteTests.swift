@@ -54,7 +54,7 @@ struct ProcessorRouteTests {
 
         let alpha = try await scene.send("GET", "/v1/servers/alpha").document(ServerDocument.self)
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
-        let list = try await scene.send("GET", "/v1/servers").document(ServerListDocument.self).servers
+        let list = try await scene.send("GET", "/v1/servers").document(Page<ServerDocument>.self).elements
 
         #expect(alpha.facts?.processor == Self.document(Self.skylake))
         #expect(alpha.processorGaps?.map(\.server) == ["beta"])

@@ -113,18 +113,18 @@ struct ForeignGroupTests {
     func counts() async throws {
         let pool = try await TwoGroups()
 
-        let machines = try await pool.scene.send("GET", "/v1/vms", as: "mallory").document(MachineListDocument.self)
+        let machines = try await pool.scene.send("GET", "/v1/vms", as: "mallory").document(Page<MachineDocument>.self)
         let summary = try await pool.scene.send("GET", "/v1/pool", as: "mallory").document(PoolDocument.self)
         let state = try await pool.scene.send("GET", "/v1/pool/state", as: "mallory").document(PoolStateDocument.self)
         let metrics = try await pool.scene.send("GET", "/metrics", as: "mallory").text
-        let volumes = try await pool.scene.send("GET", "/v1/volumes", as: "mallory").document(VolumeListDocument.self)
+        let volumes = try await pool.scene.send("GET", "/v1/volumes", as: "mallory").document(Page<VolumeDocument>.self)
         let repository = try await pool.scene.send("GET", "/v1/repositories/main", as: "mallory").document(RepositoryDocument.self)
         let events = try await pool.scene.send("GET", "/v1/events", as: "mallory").document(EventListDocument.self)
 
-        #expect(machines.machines.map(\.name) == ["mine"])
+        #expect(machines.elements.map(\.name) == ["mine"])
         #expect(summary.machines.total == 1 && state.machines.map(\.name) == ["mine"] && state.tagCount == 0 && state.ruleCount == 0)
         #expect(metrics.contains("ovm_machine_status{machine=\"mine\"") && !metrics.contains("ovm_server_"))
         #expect(Set(events.events.map(\.target)) == ["vm mine", "volume my-disk"])
-        #expect(volumes.volumes.map(\.name) == ["my-disk"] && repository.volumeCount == 1)
+        #expect(volumes.elements.map(\.name) == ["my-disk"] && repository.volumeCount == 1)
     }
 }

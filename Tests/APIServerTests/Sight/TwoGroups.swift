@@ -110,7 +110,7 @@ struct TwoGroups {
     }
 
     /// The requests of an operation: for existing objects of mallory's, and for names that are almost those of secret ones.
-    func samples(of operation: OpenAPIOperation, named wanted: [String]? = nil) async throws -> [Sample] {
+    func samples(of operation: APIOperation, named wanted: [String]? = nil) async throws -> [Sample] {
         let tasks = await scene.gateway.state.tasks.keys.map { "\($0)" }
         let names =
             switch operation.path.split(separator: "/").dropFirst().first {
@@ -143,19 +143,12 @@ struct TwoGroups {
             default: []
             }
         }
-        let body = try Self.example(of: operation.body)
-        let headers = operation.success.status == 101 ? ConsoleRouteTests.upgrade : operation.body == "bytes" ? ["upload-offset": "0"] : [:]
+        let body = try operation.bodySchema.map { try APIJSON.bytes(of: OpenAPIExample.value(of: $0, called: "")) } ?? []
+        let isUpload = operation.request == FileBytes.self
+        let headers = operation.status == 101 ? ConsoleRouteTests.upgrade : isUpload ? ["upload-offset": "0"] : [:]
         return paths.flatMap { path in
             ([""] + queries).map { Sample(method: operation.method, target: path + $0, body: body, headers: headers) }
         }
-    }
-
-    private static func example(of schema: String?) throws -> [UInt8] {
-        guard let schema, schema != "string" else { return schema == nil ? [] : Array("\"a\"".utf8) }
-        let document = try #require(try JSONSerialization.jsonObject(with: Data(OpenAPIDocument.text.utf8)) as? [String: Any])
-        let schemas = (document["components"] as? [String: Any])?["schemas"] as? [String: [String: Any]]
-        guard let example = schemas?[schema]?["example"] else { return [] }
-        return Array(try JSONSerialization.data(withJSONObject: example))
     }
 
     /// Sends a request, and returns the status, the header fields and the body as one text.

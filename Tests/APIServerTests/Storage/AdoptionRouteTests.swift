@@ -64,7 +64,7 @@ struct AdoptionRouteTests {
         let second = try await Self.adopt(storage)
 
         let machine = try await storage.scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
-        let disks = try await storage.scene.send("GET", "/v1/volumes?vm=web01").document(VolumeListDocument.self).volumes
+        let disks = try await storage.scene.send("GET", "/v1/volumes?vm=web01").document(Page<VolumeDocument>.self).elements
         let template = try await storage.scene.send("GET", "/v1/templates/EL5").document(TemplateDocument.self)
         #expect(first.remaining == 0 && first.objects.count { $0.status == "adopted" } == 4)
         #expect(Self.results(second).filter { $0.hasSuffix("adopted") } == ["iso new adopted"])

@@ -12,14 +12,14 @@ struct VolumeRouteTests {
     func repositories() async throws {
         let storage = try await StorageScene()
 
-        let list = try await storage.scene.send("GET", "/v1/repositories", as: "ulla").document(RepositoryListDocument.self)
+        let list = try await storage.scene.send("GET", "/v1/repositories", as: "ulla").document(Page<RepositoryDocument>.self)
         let renamed = try await storage.scene.send("PATCH", "/v1/repositories/local", #"{"name": "fast"}"#)
         let removed = try await storage.scene.send("DELETE", "/v1/repositories/fast")
         let gone = try await storage.scene.send("GET", "/v1/repositories/fast")
 
-        #expect(list.repositories.map(\.name) == ["local", "main"])
-        #expect(list.repositories.map(\.servers) == [["alpha"], ["alpha", "beta"]])
-        #expect(list.repositories.map(\.freeMiB) == [8_000, 4_000] && list.repositories.allSatisfy { $0.status == "ready" })
+        #expect(list.elements.map(\.name) == ["local", "main"])
+        #expect(list.elements.map(\.servers) == [["alpha"], ["alpha", "beta"]])
+        #expect(list.elements.map(\.freeMiB) == [8_000, 4_000] && list.elements.allSatisfy { $0.status == "ready" })
         #expect(renamed.status == 200 && removed.status == 200 && gone.status == 404)
     }
 
@@ -103,7 +103,7 @@ struct VolumeRouteTests {
         try await storage.make(#"{"name": "c", "kind": "iso", "url": "https://example.org/c.iso", "repository": "local"}"#)
         _ = try await storage.createMachine(#"{"name": "vm1", "memoryMiB": 64, "disks": [{"volume": "b"}], "cd": "c"}"#)
         func names(_ query: String) async throws -> [String] {
-            try await storage.scene.send("GET", "/v1/volumes?\(query)").document(VolumeListDocument.self).volumes.map(\.name)
+            try await storage.scene.send("GET", "/v1/volumes?\(query)").document(Page<VolumeDocument>.self).elements.map(\.name)
         }
 
         #expect(try await names("kind=disk") == ["a", "b"])
@@ -176,7 +176,7 @@ struct VolumeRouteTests {
             "POST", "/v1/volumes", #"{"name": "cd", "kind": "iso", "upload": {"bytes": 10}}"#)
         let task = try #require(try made.document(VolumeDocument.self).task)
         func cause() async throws -> String? {
-            try await storage.scene.send("GET", "/v1/volumes").document(VolumeListDocument.self).volumes.first?.cause
+            try await storage.scene.send("GET", "/v1/volumes").document(Page<VolumeDocument>.self).elements.first?.cause
         }
 
         await storage.scene.gateway.report([TaskProgress(task: TaskID(task), phase: .receiving, permille: 350)])
@@ -198,7 +198,7 @@ struct VolumeRouteTests {
         let before = try await storage.show("data")
         storage.volumes.lose("disks/data.img")
 
-        let list = try await storage.scene.send("GET", "/v1/volumes").document(VolumeListDocument.self).volumes
+        let list = try await storage.scene.send("GET", "/v1/volumes").document(Page<VolumeDocument>.self).elements
         let shown = try await storage.show("data")
 
         #expect(before.status == "ready" && list.map(\.status) == ["missing", "ready"] && shown.status == "missing")
@@ -212,13 +212,13 @@ struct VolumeRouteTests {
         storage.volumes.add("disks/mine.img", bytes: 10_485_760)
         storage.volumes.add("disks/lost.img", bytes: 5)
 
-        let all = try await storage.scene.send("GET", "/v1/repositories/main/files").document(StoredFileListDocument.self)
-        let known = try await storage.scene.send("GET", "/v1/repositories/main/files", as: "ulla").document(StoredFileListDocument.self)
-        let page = try await storage.scene.send("GET", "/v1/repositories/main/files?limit=1").document(StoredFileListDocument.self)
+        let all = try await storage.scene.send("GET", "/v1/repositories/main/files").document(Page<StoredFileDocument>.self)
+        let known = try await storage.scene.send("GET", "/v1/repositories/main/files", as: "ulla").document(Page<StoredFileDocument>.self)
+        let page = try await storage.scene.send("GET", "/v1/repositories/main/files?limit=1").document(Page<StoredFileDocument>.self)
 
-        #expect(all.files.map(\.file) == ["disks/lost.img", "disks/mine.img"] && all.files.map(\.volume) == [nil, "mine"])
-        #expect(known.files.map(\.volume) == ["mine"])
-        #expect(page.files.count == 1 && page.next == "disks/lost.img")
+        #expect(all.elements.map(\.file) == ["disks/lost.img", "disks/mine.img"] && all.elements.map(\.volume) == [nil, "mine"])
+        #expect(known.elements.map(\.volume) == ["mine"])
+        #expect(page.elements.count == 1 && page.next == "disks/lost.img")
     }
 
     @Test("a server that does not see a repository names one that does; without such a server the client can retry")

@@ -1,26 +1,34 @@
-/// An operator's account (`GET /v1/accounts/{name}`). It contains no secrets.
-package struct AccountDocument: Codable, Hashable, Sendable {
+import PoolModel
+
+package struct AccountDocument: PageElement {
     package var name: String
-    /// `monitor`, `viewer`, `user`, `manager` or `administrator`.
     package var role: String
-    /// `active`, `locked` or `expired`.
     package var status: String
-    /// Whether the account sees all virtual machines, and not only its own and those of its groups.
     package var seesWholePool: Bool
-    /// The names of the account's groups, sorted.
     package var groups: [String]
-    /// Absent if the account does not expire.
     package var expiresAt: APITime?
-    /// Whether somebody can log in to the account with a password.
     package var hasPassword: Bool
-    /// Whether the account has a client certificate.
     package var hasCertificate: Bool
-    /// The number of its tokens, with those of sessions.
     package var tokenCount: Int
-    /// Whether this is the caller's own account.
     package var isYours: Bool
-    /// The person at the identity provider who can use the account. Only administrators and the person see it.
     package var ssoSubject: String?
+
+    package static let listKey = "accounts"
+    package static let schema = SchemaNotes(
+        "Account", "An operator's account, without secrets.",
+        [
+            Field("name", .accountName, "The account's name."),
+            Field("role", .operatorRole, "The account's role."),
+            Field("status", .accountStatus, "Whether the account can be used."),
+            Field("seesWholePool", "Whether the account sees all virtual machines, and not only its own and those of its groups."),
+            Field("groups", .groupName, "The names of the account's groups, sorted."),
+            Field("expiresAt", "The end of the account. Absent if the account does not expire."),
+            Field("hasPassword", "Whether somebody can log in to the account with a password."),
+            Field("hasCertificate", "Whether the account has a client certificate."),
+            Field("tokenCount", "The number of its tokens, with those of sessions."),
+            Field("isYours", "Whether this is the caller's own account."),
+            Field("ssoSubject", "The person at the identity provider who can use the account. Only administrators and the person see it."),
+        ])
 
     package init(
         name: String, role: String, status: String, seesWholePool: Bool, groups: [String], expiresAt: APITime?, hasPassword: Bool,
@@ -40,39 +48,35 @@ package struct AccountDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// All accounts, ordered by name (`GET /v1/accounts`).
-package struct AccountListDocument: PagedDocument, Hashable {
-    package var accounts: [AccountDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(accounts: [AccountDocument], next: String? = nil) {
-        self.accounts = accounts
-        self.next = next
-    }
-
-    package mutating func append(_ page: AccountListDocument) {
-        accounts += page.accounts
-        next = page.next
-    }
-}
-
-/// The request to create an account (`POST /v1/accounts`).
-package struct CreateAccountRequest: Codable, Hashable, Sendable {
+package struct CreateAccountRequest: APIObject {
     package var name: String
-    /// `monitor`, `viewer`, `user`, `manager` or `administrator`.
     package var role: String
-    /// The SHA-256 of the bearer token's text, as 64 hexadecimal digits. The client creates the token, and the pool does not see it before
-    /// its first use. Without it, the account has no token at first.
     package var tokenDigest: String?
-    /// The password for `ovm login`; see `PasswordRule`. Without it, nobody can log in to the account with a password.
     package var password: String?
-    /// The names of the account's groups.
     package var groups: [String]?
-    /// Whether a viewer sees the whole pool. By default it does, unless it has groups.
     package var seesWholePool: Bool?
-    /// The lifetime of the account in seconds. Without it, the account is valid until it is revoked.
     package var ttlSeconds: Int64?
+
+    package static let schema = SchemaNotes(
+        "CreateAccount", "A new account.",
+        [
+            Field("name", .accountName, "The account's name."),
+            Field("role", .operatorRole, "The account's role."),
+            Field(
+                "tokenDigest", .digest,
+                """
+                The SHA-256 of the bearer token's text, as 64 hexadecimal digits. The client creates the token, and the pool does not see \
+                it before its first use. Without it, the account has no token at first.
+                """),
+            Field(
+                "password", .newPassword,
+                "The password for `ovm login`, 10 to 256 characters. Without it, nobody can log in to the account with a password."),
+            Field("groups", .groupName, count: 0...PoolLimits.groupsPerAccount, "The names of the account's groups."),
+            Field("seesWholePool", "Whether a viewer sees the whole pool. By default it does, unless it has groups."),
+            Field(
+                "ttlSeconds", .whole(60...315_360_000),
+                "The lifetime of the account in seconds. Without it, the account is valid until it is revoked."),
+        ])
 
     package init(
         name: String, role: String, tokenDigest: String? = nil, password: String? = nil, groups: [String]? = nil,
@@ -88,19 +92,30 @@ package struct CreateAccountRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to change an account (`PATCH /v1/accounts/{name}`). Absent values stay unchanged. The changes are made one after another.
-package struct ChangeAccountRequest: Codable, Hashable, Sendable {
+package struct ChangeAccountRequest: APIObject {
     package var role: String?
     package var seesWholePool: Bool?
     package var isLocked: Bool?
     package var addGroups: [String]?
     package var removeGroups: [String]?
-    /// The lifetime from now on, in seconds.
     package var ttlSeconds: Int64?
-    /// True removes the end of the account.
     package var isPermanent: Bool?
-    /// The subject of the person at the identity provider who may use the account. An empty text disconnects the account.
     package var ssoSubject: String?
+
+    package static let schema = SchemaNotes(
+        "ChangeAccount", "Changes of an account. Absent values stay unchanged.",
+        [
+            Field("role", .operatorRole, "The new role."),
+            Field("seesWholePool", "Whether a viewer sees the whole pool."),
+            Field("isLocked", "Whether the account is locked. A lock ends all its sessions."),
+            Field("addGroups", .groupName, count: 0...PoolLimits.groupsPerAccount, "The names of the groups that the account joins."),
+            Field("removeGroups", .groupName, count: 0...PoolLimits.groupsPerAccount, "The names of the groups that the account leaves."),
+            Field("ttlSeconds", .whole(60...315_360_000), "The lifetime from now on, in seconds."),
+            Field("isPermanent", "If true, the account never expires."),
+            Field(
+                "ssoSubject", .printable,
+                "The subject of the person at the identity provider who may use the account. An empty text disconnects the account."),
+        ])
 
     package init(
         role: String? = nil, seesWholePool: Bool? = nil, isLocked: Bool? = nil, addGroups: [String]? = nil, removeGroups: [String]? = nil,
@@ -117,10 +132,14 @@ package struct ChangeAccountRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to replace all tokens of an account by one (`PUT /v1/accounts/{name}/token`).
-package struct ReplaceTokenRequest: Codable, Hashable, Sendable {
-    /// As in `CreateAccountRequest`.
+package struct ReplaceTokenRequest: APIObject {
     package var tokenDigest: String
+
+    package static let schema = SchemaNotes(
+        "ReplaceToken", "A new token.",
+        [
+            Field("tokenDigest", .digest, "The SHA-256 of the new token's text, as 64 hexadecimal digits.")
+        ])
 
     package init(tokenDigest: String) { self.tokenDigest = tokenDigest }
 }

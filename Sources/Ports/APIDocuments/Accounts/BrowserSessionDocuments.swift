@@ -1,11 +1,16 @@
-/// The session of a browser, and what this server can do (`GET /v1/session`).
-package struct BrowserSessionDocument: Codable, Hashable, Sendable {
-    /// The optional parts of the API that this server has, such as `storage`.
+package struct BrowserSessionDocument: APIObject {
     package var features: [String]
-    /// Whether people can log in with the identity provider of their organisation.
     package var singleSignOn: Bool
-    /// The account of the caller; absent if nobody is logged in. Its role is not higher than the scope of the token.
     package var account: AccountDocument?
+
+    package static let schema = SchemaNotes(
+        "BrowserSession", "The session of a browser.",
+        [
+            Field("features", .words(["storage", "usage"]), "The optional parts of the API that this server has, such as `storage`."),
+            Field("singleSignOn", "Whether people can log in with the identity provider of their organisation."),
+            Field(
+                "account", "The account of the caller; absent if nobody is logged in. Its role is not higher than the scope of the token."),
+        ])
 
     package init(features: [String], singleSignOn: Bool, account: AccountDocument? = nil) {
         self.features = features
@@ -14,13 +19,18 @@ package struct BrowserSessionDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to log in a browser (`POST /v1/session`): either a name with a password, or a token.
-package struct BeginBrowserSessionRequest: Codable, Hashable, Sendable {
-    /// The account's name.
+package struct BeginBrowserSessionRequest: APIObject {
     package var name: String?
     package var password: String?
-    /// A token of the account.
     package var token: String?
+
+    package static let schema = SchemaNotes(
+        "BeginBrowserSession", "A login: either `name` and `password`, or `token`.",
+        [
+            Field("name", .accountName, "The account's name."),
+            Field("password", .password, "The account's password."),
+            Field("token", .password, "A token of the account."),
+        ])
 
     package init(name: String? = nil, password: String? = nil, token: String? = nil) {
         self.name = name

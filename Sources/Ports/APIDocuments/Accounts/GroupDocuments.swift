@@ -1,20 +1,29 @@
-/// A group of accounts that share virtual machines (`GET /v1/groups/{name}`).
-package struct GroupDocument: Codable, Hashable, Sendable {
+package struct GroupDocument: PageElement {
     package var name: String
-    /// The names of its accounts, sorted.
     package var members: [String]
     package var machineCount: Int
-    /// The memory that its running virtual machines can use together. Absent if there is no limit.
     package var memoryLimitMiB: Int?
-    /// The virtual CPUs that its running virtual machines can use together. Absent if there is no limit.
     package var virtualCPULimit: Int?
-    /// The memory and the virtual CPUs that count in the limits now.
     package var usedMemoryMiB: Int
     package var usedVirtualCPUs: Int
-    /// The size that its volumes can have together. Absent if there is no limit.
     package var diskLimitMiB: Int?
-    /// The size of its volumes together. Absent from agents that have no volumes.
     package var usedDiskMiB: Int?
+
+    package static let listKey = "groups"
+    package static let schema = SchemaNotes(
+        "Group",
+        "A group of accounts that share virtual machines and disks. The limits are for all its running machines and for all its disks.",
+        [
+            Field("name", .groupName, "The group's name."),
+            Field("members", .accountName, "The names of its accounts, sorted."),
+            Field("machineCount", "The number of its virtual machines."),
+            Field("memoryLimitMiB", "The memory that its running virtual machines can use together. Absent if there is no limit."),
+            Field("virtualCPULimit", "The virtual CPUs that its running virtual machines can use together. Absent if there is no limit."),
+            Field("usedMemoryMiB", "The memory that counts in the limit now."),
+            Field("usedVirtualCPUs", "The virtual CPUs that count in the limit now."),
+            Field("diskLimitMiB", "The size that its volumes can have together. Absent if there is no limit."),
+            Field("usedDiskMiB", "The size of its volumes together."),
+        ])
 
     package init(
         name: String, members: [String], machineCount: Int, memoryLimitMiB: Int?, virtualCPULimit: Int?, usedMemoryMiB: Int,
@@ -32,29 +41,22 @@ package struct GroupDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The groups, oldest first (`GET /v1/groups`).
-package struct GroupListDocument: PagedDocument, Hashable {
-    package var groups: [GroupDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(groups: [GroupDocument], next: String? = nil) {
-        self.groups = groups
-        self.next = next
-    }
-
-    package mutating func append(_ page: GroupListDocument) {
-        groups += page.groups
-        next = page.next
-    }
-}
-
-/// The request to create a group (`POST /v1/groups`).
-package struct CreateGroupRequest: Codable, Hashable, Sendable {
+package struct CreateGroupRequest: APIObject {
     package var name: String
     package var memoryLimitMiB: Int?
     package var virtualCPULimit: Int?
     package var diskLimitMiB: Int?
+
+    package static let schema = SchemaNotes(
+        "CreateGroup", "A new group. An absent limit or 0 means no limit.",
+        [
+            Field("name", .newGroupName, "The group's name."),
+            Field("memoryLimitMiB", .whole(0...APILimits.groupMemoryMiB), "The memory that its running virtual machines can use together."),
+            Field(
+                "virtualCPULimit", .whole(0...APILimits.groupVirtualCPUs),
+                "The virtual CPUs that its running virtual machines can use together."),
+            Field("diskLimitMiB", .whole(0...APILimits.groupDiskMiB), "The size that its volumes can have together."),
+        ])
 
     package init(name: String, memoryLimitMiB: Int? = nil, virtualCPULimit: Int? = nil, diskLimitMiB: Int? = nil) {
         self.name = name
@@ -64,15 +66,22 @@ package struct CreateGroupRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to change a group (`PATCH /v1/groups/{name}`). Absent values stay unchanged.
-package struct ChangeGroupRequest: Codable, Hashable, Sendable {
+package struct ChangeGroupRequest: APIObject {
     package var name: String?
-    /// 0 removes the limit.
     package var memoryLimitMiB: Int?
-    /// 0 removes the limit.
     package var virtualCPULimit: Int?
-    /// 0 removes the limit.
     package var diskLimitMiB: Int?
+
+    package static let schema = SchemaNotes(
+        "ChangeGroup", "Changes of a group. Absent values stay unchanged. 0 removes a limit.",
+        [
+            Field("name", .newGroupName, "The new name."),
+            Field("memoryLimitMiB", .whole(0...APILimits.groupMemoryMiB), "The memory that its running virtual machines can use together."),
+            Field(
+                "virtualCPULimit", .whole(0...APILimits.groupVirtualCPUs),
+                "The virtual CPUs that its running virtual machines can use together."),
+            Field("diskLimitMiB", .whole(0...APILimits.groupDiskMiB), "The size that its volumes can have together."),
+        ])
 
     package init(name: String? = nil, memoryLimitMiB: Int? = nil, virtualCPULimit: Int? = nil, diskLimitMiB: Int? = nil) {
         self.name = name
@@ -82,12 +91,16 @@ package struct ChangeGroupRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to give a virtual machine another owner or group (`POST /v1/vms/{name}/assign`). Absent values stay unchanged.
-package struct AssignMachineRequest: Codable, Hashable, Sendable {
-    /// The name of an account.
+package struct AssignMachineRequest: APIObject {
     package var owner: String?
-    /// The name of a group.
     package var group: String?
+
+    package static let schema = SchemaNotes(
+        "AssignMachine", "The new owner and the new group of a virtual machine. Absent values stay unchanged.",
+        [
+            Field("owner", .accountName, "The name of an account."),
+            Field("group", .groupName, "The name of a group."),
+        ])
 
     package init(owner: String? = nil, group: String? = nil) {
         self.owner = owner

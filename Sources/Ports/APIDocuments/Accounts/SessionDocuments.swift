@@ -1,8 +1,13 @@
-/// The request to log in with a password (`POST /v1/sessions`).
-package struct BeginSessionRequest: Codable, Hashable, Sendable {
-    /// The account's name.
+package struct BeginSessionRequest: APIObject {
     package var name: String
     package var password: String
+
+    package static let schema = SchemaNotes(
+        "BeginSession", "A login.",
+        [
+            Field("name", .accountName, "The account's name."),
+            Field("password", .password, "The account's password."),
+        ])
 
     package init(name: String, password: String) {
         self.name = name
@@ -10,14 +15,20 @@ package struct BeginSessionRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// A session that has begun. Only this answer has its token.
-package struct LoginDocument: Codable, Hashable, Sendable {
-    /// The account's name.
+package struct LoginDocument: APIObject {
     package var account: String
     package var role: String
-    /// The bearer token of the session. It is a secret.
     package var token: String
     package var expiresAt: APITime
+
+    package static let schema = SchemaNotes(
+        "Login", "A session that has begun. Only this answer has its token.",
+        [
+            Field("account", .accountName, "The account's name."),
+            Field("role", .operatorRole, "The account's role."),
+            Field("token", .secret, "The bearer token of the session. It is a secret."),
+            Field("expiresAt", "The end of the session."),
+        ])
 
     package init(account: String, role: String, token: String, expiresAt: APITime) {
         self.account = account
@@ -27,12 +38,16 @@ package struct LoginDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to set an account's password (`PUT /v1/accounts/{name}/password`).
-package struct SetPasswordRequest: Codable, Hashable, Sendable {
-    /// The new password; see `PasswordRule`.
+package struct SetPasswordRequest: APIObject {
     package var password: String
-    /// The present password. Only needed for the caller's own account, if it has one.
     package var oldPassword: String?
+
+    package static let schema = SchemaNotes(
+        "SetPassword", "A new password of 10 to 256 characters.",
+        [
+            Field("password", .newPassword, "The new password, 10 to 256 characters."),
+            Field("oldPassword", .password, "The present password. Only needed for the caller's own account, if it has one."),
+        ])
 
     package init(password: String, oldPassword: String? = nil) {
         self.password = password

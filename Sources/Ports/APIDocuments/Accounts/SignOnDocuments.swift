@@ -1,17 +1,21 @@
-/// A login that a person confirms at the identity provider, in a browser on any computer (`POST /v1/sso/device`).
-package struct DeviceLoginDocument: Codable, Hashable, Sendable {
-    /// The secret with which the client asks for the result.
+package struct DeviceLoginDocument: APIObject {
     package var deviceCode: String
-    /// The short code that the person types at the provider.
     package var userCode: String
-    /// The provider's page for the code.
     package var address: String
-    /// The same page with the code in it; absent if the provider has none.
     package var completeAddress: String?
-    /// The pause between two questions for the result.
     package var intervalSeconds: Int64
-    /// The time that the person has.
     package var lifetimeSeconds: Int64
+
+    package static let schema = SchemaNotes(
+        "DeviceLogin", "A login that a person confirms at the identity provider, in a browser on any computer.",
+        [
+            Field("deviceCode", "The secret with which the client asks for the result."),
+            Field("userCode", "The short code that the person types at the provider."),
+            Field("address", "The provider's page for the code."),
+            Field("completeAddress", "The same page with the code in it; absent if the provider has none."),
+            Field("intervalSeconds", "The pause between two questions for the result."),
+            Field("lifetimeSeconds", "The time that the person has."),
+        ])
 
     package init(
         deviceCode: String, userCode: String, address: String, completeAddress: String?, intervalSeconds: Int64, lifetimeSeconds: Int64
@@ -25,19 +29,29 @@ package struct DeviceLoginDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The question for the result of such a login (`POST /v1/sso/device/result`).
-package struct DeviceResultRequest: Codable, Hashable, Sendable {
+package struct DeviceResultRequest: APIObject {
     package var deviceCode: String
+
+    package static let schema = SchemaNotes(
+        "DeviceCode", "A request for the result of a login.",
+        [
+            Field("deviceCode", "The secret of the login.")
+        ])
 
     package init(deviceCode: String) { self.deviceCode = deviceCode }
 }
 
-/// The result of such a login.
-package struct DeviceResultDocument: Codable, Hashable, Sendable {
-    /// Absent until the person has confirmed the login. Only this answer has the token of the session.
+package struct DeviceResultDocument: APIObject {
     package var session: LoginDocument?
-    /// Whether the client asks too often. It must then wait five seconds longer between two questions.
     package var isTooFast: Bool
+
+    package static let schema = SchemaNotes(
+        "DeviceResult", "The result of a login.",
+        [
+            Field(
+                "session", "The session. Absent until the person has confirmed the login. Only this answer has the token of the session."),
+            Field("isTooFast", "Whether the client asks too often. It must then wait five seconds longer between two questions."),
+        ])
 
     package init(session: LoginDocument? = nil, isTooFast: Bool = false) {
         self.session = session

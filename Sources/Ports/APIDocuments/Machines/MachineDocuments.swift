@@ -1,68 +1,97 @@
-/// One virtual machine (`GET /v1/vms/{name}`).
-package struct MachineDocument: Codable, Hashable, Sendable {
+package struct MachineDocument: PageElement {
     package var name: String
     package var id: UInt64
     package var uuid: String
-    /// The status, as in Oracle's manuals: `Initializing`, `Running`, `ShuttingDown`, `Rebooting`, `Pausing`, `Unpausing`, `Suspending`,
-    /// `Suspended`, `Resuming`, `Migrating`, `PoweredOff`, `Paused`, `Error`, `Unknown`.
     package var status: String
-    /// A sentence about the cause of the status; absent if there is none.
     package var cause: String?
-    /// The status that its users requested: `running`, `stopped`, `paused`, `rebooting` or `suspended`.
     package var intent: String
-    /// The server of the machine's placement; absent without a placement.
     package var server: String?
-    /// Unmanaged domains of the machine. The pool does not start the machine while there is one. Absent if there are none.
     package var unmanagedDomains: [MachineCopyDocument]?
-    /// The number of the machine's latest placement.
     package var epoch: UInt64
     package var requirements: RequirementsDocument
-    /// The names of the preferred servers; an empty list means all servers of the pool.
     package var preferredServers: [String]
     package var tagCount: Int
-    /// The names of the rules that apply to the machine, by name or by tag. Only in the answer about a single machine.
     package var rules: [String]?
-    /// The task that is working on the machine; absent if there is none.
     package var task: UInt64?
-    /// The vm.cfg text. Only in the answer about a single machine.
     package var configuration: String?
-    /// Identifies the configuration. Send it with a new vm.cfg, so that a change in the meantime is not lost. Only in the answer about a
-    /// single machine.
     package var configurationVersion: String?
-    /// Settings of the vm.cfg that the hypervisor ignores or handles differently. Without a placement, this is checked for all servers on
-    /// which the machine may run. Only in the answer about a single machine, and absent if there are none.
     package var warnings: [ConfigurationWarningDocument]?
-    /// The disks and CD drives, in the order of the vm.cfg. Only in the answer about a single machine.
     package var disks: [MachineDiskDocument]?
-    /// The network interfaces, in the order of the vm.cfg. Only in the answer about a single machine.
     package var interfaces: [MachineInterfaceDocument]?
-    /// Whether the vm.cfg asks for a display by VNC. Only in the answer about a single machine.
     package var asksForDisplay: Bool?
-    /// The operations that the status allows: `start`, `stop`, `reboot`, `pause`, `unpause`, `suspend`, `resume`, `migrate`, `resize`,
-    /// `change-devices`, `rename`, `delete`, `reset-status`.
     package var operations: [String]
-    /// The location of the machine's saved state, also while the saved state is being written or read. Absent if there is no saved state.
     package var savedState: SavedStateDocument?
-    /// The location to which a suspend would write the memory now. Only in the answer about a single machine that can be suspended.
     package var suspendsTo: SavedStateDocument?
-    /// The current migration; absent if there is none.
     package var migration: MigrationDocument?
-    /// The servers that still have to remove leftovers of ended migrations; absent if there are none.
     package var leftoversOn: [String]?
-    /// Whether the pool starts the machine again by itself after its server was off.
     package var autostart: Bool
-    /// The place in the sequence of automatic starts, 0 (first) to 9.
     package var startOrder: Int
-    /// The seconds from the automatic start of this machine until the next order begins.
     package var startDelaySeconds: Int
-    /// The reason why the machine is off although it should run; absent for every other machine.
     package var blockedReason: String?
-    /// Whether the machine is locked: it can be started and migrated, but not stopped, changed or deleted.
     package var locked: Bool
-    /// The name of the account that the machine belongs to; absent if it belongs to none.
     package var owner: String?
-    /// The name of the group that shares the machine; absent if there is none.
     package var group: String?
+
+    package static let listKey = "machines"
+    package static let schema = SchemaNotes(
+        "Machine", "One virtual machine.",
+        [
+            Field("name", "The machine's name."),
+            Field("id", "The machine's number. It stays the same when the name changes."),
+            Field("uuid", "The UUID of its domains."),
+            Field("status", .machineStatus, "The status, as in Oracle's manuals."),
+            Field("cause", "A sentence about the cause of the status; absent if there is none."),
+            Field("intent", .machineIntent, "The status that its users requested."),
+            Field("server", "The server of the machine's placement; absent without a placement."),
+            Field(
+                "unmanagedDomains",
+                "Unmanaged domains of the machine. The pool does not start the machine while there is one. Absent if there are none."),
+            Field("epoch", "The number of the machine's latest placement."),
+            Field("requirements", "The resources that the machine needs."),
+            Field("preferredServers", "The names of the preferred servers; an empty list means all servers of the pool."),
+            Field("tagCount", "The number of its tags."),
+            Field(
+                "rules", "The names of the rules that apply to the machine, by name or by tag. Only in the answer about a single machine."),
+            Field("task", "The task that is working on the machine; absent if there is none."),
+            Field("configuration", "The vm.cfg text. Only in the answer about a single machine."),
+            Field(
+                "configurationVersion",
+                """
+                Identifies the configuration. Send it with a new vm.cfg, so that a change in the meantime is not lost. Only in the answer \
+                about a single machine.
+                """),
+            Field(
+                "warnings",
+                """
+                Settings of the vm.cfg that the hypervisor ignores or handles differently. Without a placement, this is checked for all \
+                servers on which the machine may run. Only in the answer about a single machine, and absent if there are none.
+                """),
+            Field("disks", "The disks and CD drives, in the order of the vm.cfg. Only in the answer about a single machine."),
+            Field("interfaces", "The network interfaces, in the order of the vm.cfg. Only in the answer about a single machine."),
+            Field("asksForDisplay", "Whether the vm.cfg asks for a display by VNC. Only in the answer about a single machine."),
+            Field("operations", .machineOperation, "The operations that are allowed now, by the status, the lock and unmanaged domains."),
+            Field(
+                "savedState",
+                """
+                The location of the machine's saved state, also while the saved state is being written or read. Absent if there is no \
+                saved state.
+                """),
+            Field(
+                "suspendsTo",
+                """
+                The location to which a suspend would write the memory now. Only in the answer about a single machine that can be \
+                suspended.
+                """),
+            Field("migration", "The current migration; absent if there is none."),
+            Field("leftoversOn", "The servers that still have to remove leftovers of ended migrations; absent if there are none."),
+            Field("autostart", "Whether the pool starts the machine again by itself after its server was off."),
+            Field("startOrder", "The place in the sequence of automatic starts, 0 (first) to 9."),
+            Field("startDelaySeconds", "The seconds from the automatic start of this machine until the next order begins."),
+            Field("blockedReason", "The reason why the machine is off although it should run; absent for every other machine."),
+            Field("locked", "Whether the machine is locked. `operations` lists what it still allows."),
+            Field("owner", "The name of the account that the machine belongs to; absent if it belongs to none."),
+            Field("group", "The name of the group that shares the machine; absent if there is none."),
+        ])
 
     package init(
         name: String, id: UInt64, uuid: String, status: String, cause: String?, intent: String, server: String?, epoch: UInt64,
@@ -105,13 +134,21 @@ package struct MachineDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The location of a suspended virtual machine's saved state.
-package struct SavedStateDocument: Codable, Hashable, Sendable {
-    /// The server that wrote it.
+package struct SavedStateDocument: APIObject {
     package var server: String
-    /// The shared storage root of the saved state. Absent if the saved state is on the server's own disk: only that server can resume the
-    /// machine.
     package var sharedRoot: String?
+
+    package static let schema = SchemaNotes(
+        "SavedState", "The saved state of a suspended virtual machine. Without `sharedRoot` it is on the server's own disk.",
+        [
+            Field("server", "The server that wrote it."),
+            Field(
+                "sharedRoot",
+                """
+                The shared storage root of the saved state. Absent if the saved state is on the server's own disk: only that server can \
+                resume the machine.
+                """),
+        ])
 
     package init(server: String, sharedRoot: String?) {
         self.server = server
@@ -119,11 +156,16 @@ package struct SavedStateDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// An unmanaged domain of a virtual machine, as its server reports it.
-package struct MachineCopyDocument: Codable, Hashable, Sendable {
+package struct MachineCopyDocument: APIObject {
     package var server: String
-    /// The domain ID on that server.
     package var domain: UInt32
+
+    package static let schema = SchemaNotes(
+        "Sighting", "An unmanaged domain of a virtual machine.",
+        [
+            Field("server", "The name of the server that reports the domain."),
+            Field("domain", "The domain ID on that server."),
+        ])
 
     package init(server: String, domain: UInt32) {
         self.server = server
@@ -131,24 +173,34 @@ package struct MachineCopyDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The resources that a virtual machine needs.
-package struct RequirementsDocument: Codable, Hashable, Sendable {
-    /// `pv`, `pvh` or `hvm`.
+package struct RequirementsDocument: APIObject {
     package var domainType: String
     package var memoryMiB: Int
     package var virtualCPUs: Int
     package var interfaces: [InterfaceDocument]
-    /// The host paths of the disks, without empty CD drives.
     package var diskPaths: [String]
-    /// The space for disk images that have not been created yet, in MiB.
     package var newImageMiB: Int
-    /// The limits up to which memory and virtual CPUs can grow while the machine runs.
     package var maximumMemoryMiB: Int
     package var maximumVirtualCPUs: Int
-    /// The action when the guest ends by itself: `destroy`, `restart`, `preserve`, `coredump-destroy` or `coredump-restart`.
     package var onPowerOff: String
     package var onReboot: String
     package var onCrash: String
+
+    package static let schema = SchemaNotes(
+        "Requirements", "The resources that a virtual machine needs.",
+        [
+            Field("domainType", .domainType, "The type of the domain."),
+            Field("memoryMiB", "The memory."),
+            Field("virtualCPUs", "The number of virtual CPUs."),
+            Field("interfaces", "The network interfaces."),
+            Field("diskPaths", "The host paths of the disks, without empty CD drives."),
+            Field("newImageMiB", "The space for disk images that have not been created yet, in MiB."),
+            Field("maximumMemoryMiB", "The limit up to which the memory can grow while the machine runs."),
+            Field("maximumVirtualCPUs", "The limit up to which the virtual CPUs can grow while the machine runs."),
+            Field("onPowerOff", .onPowerOff, "The action when the guest powers itself off."),
+            Field("onReboot", .endAction, "The action when the guest reboots itself."),
+            Field("onCrash", .endAction, "The action when the guest crashes."),
+        ])
 
     package init(
         domainType: String, memoryMiB: Int, virtualCPUs: Int, interfaces: [InterfaceDocument], diskPaths: [String], newImageMiB: Int,
@@ -168,11 +220,16 @@ package struct RequirementsDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The requirements of a virtual network interface.
-package struct InterfaceDocument: Codable, Hashable, Sendable {
+package struct InterfaceDocument: APIObject {
     package var bridge: String
-    /// The bandwidth in kilobits (1,000 bits) per second.
     package var rateKbps: Int
+
+    package static let schema = SchemaNotes(
+        "Interface", "The requirements of a virtual network interface.",
+        [
+            Field("bridge", "The name of the server's bridge."),
+            Field("rateKbps", "The bandwidth in kilobits (1,000 bits) per second."),
+        ])
 
     package init(bridge: String, rateKbps: Int) {
         self.bridge = bridge
@@ -180,29 +237,18 @@ package struct InterfaceDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// All virtual machines, ordered by name (`GET /v1/vms`).
-package struct MachineListDocument: PagedDocument, Hashable {
-    package var machines: [MachineDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(machines: [MachineDocument], next: String? = nil) {
-        self.machines = machines
-        self.next = next
-    }
-
-    package mutating func append(_ page: MachineListDocument) {
-        machines += page.machines
-        next = page.next
-    }
-}
-
-/// A new virtual machine and the warnings about its configuration (`POST /v1/vms`).
-package struct MachineCreatedDocument: Codable, Hashable, Sendable {
+package struct MachineCreatedDocument: APIObject {
     package var machine: MachineDocument
     package var warnings: [ConfigurationWarningDocument]
-    /// The task that makes its disks; absent if it has no new disks.
     package var task: UInt64?
+
+    package static let schema = SchemaNotes(
+        "MachineCreated", "The new virtual machine, and the warnings about its vm.cfg.",
+        [
+            Field("machine", "The new virtual machine."),
+            Field("warnings", "The warnings about its vm.cfg."),
+            Field("task", "The task that makes its disks; absent if it has no new disks."),
+        ])
 
     package init(machine: MachineDocument, warnings: [ConfigurationWarningDocument], task: UInt64? = nil) {
         self.machine = machine
@@ -211,13 +257,18 @@ package struct MachineCreatedDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A warning about a setting in a vm.cfg. The setting was accepted.
-package struct ConfigurationWarningDocument: Codable, Hashable, Sendable {
-    /// Counted from 1.
+package struct ConfigurationWarningDocument: APIObject {
     package var line: Int
-    /// Counted from 1 in Unicode scalars.
     package var column: Int
     package var message: String
+
+    package static let schema = SchemaNotes(
+        "ConfigurationWarning", "A warning about a setting in a vm.cfg. The setting was accepted.",
+        [
+            Field("line", "The line, counted from 1."),
+            Field("column", "The column, counted from 1 in Unicode scalars."),
+            Field("message", "The warning, in whole sentences."),
+        ])
 
     package init(line: Int, column: Int, message: String) {
         self.line = line
@@ -226,17 +277,27 @@ package struct ConfigurationWarningDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The server on which a virtual machine would start, and the reasons (`GET /v1/vms/{name}/explain`).
-package struct ExplanationDocument: Codable, Hashable, Sendable {
+package struct ExplanationDocument: APIObject {
     package var machine: String
-    /// The name of the server that a start would choose; absent if every server is refused.
     package var chosen: String?
-    /// The refusal of a start now, whatever the servers are. Absent if there is none.
     package var blockedReason: String?
-    /// The advice if no server is chosen. Absent if there is an obstacle, or if the question changes the machine or the servers.
     package var remedy: String?
-    /// All servers: first the candidates, best first, then the refused servers, ordered by name.
     package var servers: [ServerExplanationDocument]
+
+    package static let schema = SchemaNotes(
+        "Explanation", "The server on which a virtual machine would start, and all servers with their scores or refusals.",
+        [
+            Field("machine", "The name of the virtual machine."),
+            Field("chosen", "The name of the server that a start would choose; absent if every server is refused."),
+            Field("blockedReason", "The refusal of a start now, whatever the servers are. Absent if there is none."),
+            Field(
+                "remedy",
+                """
+                The advice if no server is chosen. Absent if there is a `blockedReason`, or if the question changes the machine or the \
+                servers.
+                """),
+            Field("servers", "All servers: first the candidates, best first, then the refused servers, ordered by name."),
+        ])
 
     package init(machine: String, chosen: String?, blockedReason: String? = nil, servers: [ServerExplanationDocument]) {
         self.machine = machine
@@ -246,18 +307,27 @@ package struct ExplanationDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The score of one server, or the first reason against it.
-package struct ServerExplanationDocument: Codable, Hashable, Sendable {
+package struct ServerExplanationDocument: APIObject {
     package var server: String
-    /// The smallest of the shares, in millionths; absent if the server is refused.
     package var score: Int?
-    /// Absent if the server is refused.
     package var shares: SharesDocument?
-    /// Absent if the server is a candidate.
     package var refusal: RefusalDocument?
-    /// The soft rules that a start on this server would break; absent if there are none. A server that breaks fewer rules is better,
-    /// whatever its score is.
     package var brokenRules: [BrokenRuleDocument]?
+
+    package static let schema = SchemaNotes(
+        "ServerExplanation", "The score of a server (its smallest share, in millionths), or the reason why it is refused.",
+        [
+            Field("server", "The server's name."),
+            Field("score", "The smallest of the shares, in millionths; absent if the server is refused."),
+            Field("shares", "The resources that would remain free. Absent if the server is refused."),
+            Field("refusal", "The first reason against the server. Absent if the server is a candidate."),
+            Field(
+                "brokenRules",
+                """
+                The soft rules that a start on this server would break; absent if there are none. A server that breaks fewer rules is \
+                better, whatever its score is.
+                """),
+        ])
 
     package init(
         server: String, score: Int?, shares: SharesDocument?, refusal: RefusalDocument?, brokenRules: [BrokenRuleDocument]? = nil
@@ -270,12 +340,20 @@ package struct ServerExplanationDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The share of each resource that would remain free after the start, in millionths.
-package struct SharesDocument: Codable, Hashable, Sendable {
+package struct SharesDocument: APIObject {
     package var memory: Int
     package var virtualCPUs: Int
     package var network: Int
     package var disk: Int
+
+    package static let schema = SchemaNotes(
+        "Shares", "The share of each resource that would remain free, in millionths.",
+        [
+            Field("memory", "The share of the memory."),
+            Field("virtualCPUs", "The share of the virtual CPUs."),
+            Field("network", "The share of the network bandwidth."),
+            Field("disk", "The share of the local disk space."),
+        ])
 
     package init(memory: Int, virtualCPUs: Int, network: Int, disk: Int) {
         self.memory = memory
@@ -285,12 +363,16 @@ package struct SharesDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The reason why a server is refused.
-package struct RefusalDocument: Codable, Hashable, Sendable {
-    /// A stable identifier, such as `not-enough-memory`.
+package struct RefusalDocument: APIObject {
     package var type: String
-    /// A sentence with the figures.
     package var message: String
+
+    package static let schema = SchemaNotes(
+        "Refusal", "The reason why a server is refused.",
+        [
+            Field("type", .placementRefusal, "A stable identifier, such as `not-enough-memory`."),
+            Field("message", "A sentence with the figures."),
+        ])
 
     package init(type: String, message: String) {
         self.type = type

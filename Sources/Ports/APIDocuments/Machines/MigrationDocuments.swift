@@ -1,11 +1,17 @@
-/// A current migration.
-package struct MigrationDocument: Codable, Hashable, Sendable {
-    /// The target server.
+import PoolModel
+
+package struct MigrationDocument: APIObject {
     package var to: String
-    /// Whether the guest continues to run during the migration.
     package var isLive: Bool
-    /// The bandwidth limit in MiB per second; no limit if absent.
     package var bandwidthMiB: Int?
+
+    package static let schema = SchemaNotes(
+        "Migration", "A current migration.",
+        [
+            Field("to", "The target server."),
+            Field("isLive", "Whether the guest continues to run during the migration."),
+            Field("bandwidthMiB", "The bandwidth limit in MiB per second; no limit if absent."),
+        ])
 
     package init(to: String, isLive: Bool, bandwidthMiB: Int?) {
         self.to = to
@@ -14,12 +20,16 @@ package struct MigrationDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to migrate a virtual machine (`POST /v1/vms/{name}/migrate`).
-package struct MigrateMachineRequest: Codable, Hashable, Sendable {
-    /// The target server; the best one if absent.
+package struct MigrateMachineRequest: APIObject {
     package var server: String?
-    /// The bandwidth limit in MiB per second; no limit if absent.
     package var bandwidthMiB: Int?
+
+    package static let schema = SchemaNotes(
+        "MigrateMachine", "Options of a migration.",
+        [
+            Field("server", .serverName, "The target server; the best one if absent."),
+            Field("bandwidthMiB", .whole(1...MigrationRequest.mostBandwidth), "The bandwidth limit in MiB per second; no limit if absent."),
+        ])
 
     package init(server: String? = nil, bandwidthMiB: Int? = nil) {
         self.server = server
@@ -27,22 +37,31 @@ package struct MigrateMachineRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The answer whether a virtual machine can migrate, and what prevents it (`GET /v1/vms/{name}/migration`).
-package struct MigrationCheckDocument: Codable, Hashable, Sendable {
+package struct MigrationCheckDocument: APIObject {
     package var machine: String
-    /// The current server.
     package var from: String
-    /// The server that a migration would choose; absent if there is none.
     package var chosen: String?
-    /// Whether the guest would continue to run during the migration. Otherwise the guest is suspended for the whole migration, because its
-    /// server cannot track memory changes for this domain type.
     package var isLive: Bool
-    /// A sentence that says why the machine cannot migrate now, whatever the servers are; absent if it can.
     package var blockedReason: String?
-    /// The advice if no server is chosen. Absent if there is an obstacle.
     package var remedy: String?
-    /// All servers: first the possible targets, best first, then the other servers with the reasons against them.
     package var servers: [ServerExplanationDocument]
+
+    package static let schema = SchemaNotes(
+        "MigrationCheck", "Whether a virtual machine can migrate.",
+        [
+            Field("machine", "The name of the virtual machine."),
+            Field("from", "The current server."),
+            Field("chosen", "The server that a migration would choose; absent if there is none."),
+            Field(
+                "isLive",
+                """
+                Whether the guest would continue to run during the migration. Otherwise the guest is suspended for the whole migration, \
+                because its server cannot track memory changes for this domain type.
+                """),
+            Field("blockedReason", "A sentence that says why the machine cannot migrate now, whatever the servers are; absent if it can."),
+            Field("remedy", "The advice if no server is chosen. Absent if there is a `blockedReason`."),
+            Field("servers", "All servers: first the possible targets, best first, then the other servers with the reasons against them."),
+        ])
 
     package init(
         machine: String, from: String, chosen: String?, isLive: Bool, blockedReason: String?, servers: [ServerExplanationDocument]

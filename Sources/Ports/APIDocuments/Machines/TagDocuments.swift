@@ -1,9 +1,13 @@
-/// One tag of a virtual machine (`GET /v1/vms/{name}/tags/{key}`).
-package struct TagDocument: Codable, Hashable, Sendable {
-    /// 1 to 128 characters from `[A-Za-z0-9._/-]`.
+package struct TagDocument: APIObject {
     package var key: String
-    /// At most 1,024 bytes of UTF-8.
     package var value: String
+
+    package static let schema = SchemaNotes(
+        "Tag", "A tag of a virtual machine.",
+        [
+            Field("key", "The key: 1 to 128 characters from `[A-Za-z0-9._/-]`."),
+            Field("value", "The value: at most 1,024 bytes of UTF-8."),
+        ])
 
     package init(key: String, value: String) {
         self.key = key
@@ -11,12 +15,18 @@ package struct TagDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The tags of a virtual machine, ordered by key (`GET /v1/vms/{name}/tags`).
-package struct TagListDocument: PagedDocument, Hashable {
+package struct TagListDocument: PagedDocument {
     package var machine: String
     package var tags: [TagDocument]
-    /// The value of `after` for the following page.
     package var next: String?
+
+    package static let schema = SchemaNotes(
+        "TagList", "The tags of a virtual machine, ordered by key.",
+        [
+            Field("machine", "The name of the virtual machine."),
+            Field("tags", "The tags of this page."),
+            Field("next", "The value of `after` for the following page."),
+        ])
 
     package init(machine: String, tags: [TagDocument], next: String? = nil) {
         self.machine = machine

@@ -1,9 +1,13 @@
-/// The organisation's certificate for the query port (`GET /v1/pool/certificate`), without its private key.
-package struct WebCertificateDocument: Codable, Hashable, Sendable {
-    /// The DNS names for which servers show the certificate. Empty if the pool has none.
+package struct WebCertificateDocument: APIObject {
     package var names: [String]
-    /// Absent if the pool has none.
     package var expiresAt: APITime?
+
+    package static let schema = SchemaNotes(
+        "WebCertificate", "The organisation's certificate for the query port, without its private key.",
+        [
+            Field("names", "The DNS names for which servers show the certificate. Empty if the pool has none."),
+            Field("expiresAt", .time, "The end of the certificate; absent if the pool has none."),
+        ])
 
     package init(names: [String], expiresAt: APITime?) {
         self.names = names
@@ -11,12 +15,16 @@ package struct WebCertificateDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to set that certificate (`PUT /v1/pool/certificate`).
-package struct SetCertificateRequest: Codable, Hashable, Sendable {
-    /// The certificate and then its issuers, in PEM.
+package struct SetCertificateRequest: APIObject {
     package var chain: String
-    /// The private key in PEM, without a passphrase.
     package var privateKey: String
+
+    package static let schema = SchemaNotes(
+        "SetCertificate", "The organisation's certificate for the query port, with its private key.",
+        [
+            Field("chain", "The certificate and then its issuers, in PEM."),
+            Field("privateKey", "The private key in PEM, without a passphrase."),
+        ])
 
     package init(chain: String, privateKey: String) {
         self.chain = chain

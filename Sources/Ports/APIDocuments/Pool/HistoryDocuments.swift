@@ -1,27 +1,35 @@
-/// One page of the pool's state at an index of its log (`GET /v1/pool/state`). All pages show the same index.
-package struct PoolStateDocument: PagedDocument, Hashable {
+package struct PoolStateDocument: PagedDocument {
     package var index: UInt64
-    /// The pool time at that index.
     package var time: APITime
-    /// The first index whose state the answering server can still show; absent in an answer about the current state.
     package var firstIndex: UInt64?
     package var pool: PoolDocument
-    /// Ordered by name. The master is not part of the state, so a former state has no master.
     package var servers: [ServerDocument]
-    /// Ordered by name, without their vm.cfg.
     package var machines: [MachineDocument]
-    /// The ids of the machines that only the state `base` has; absent without `base`.
     package var goneMachines: [UInt64]?
-    /// The rules, ordered by name.
     package var rules: [RuleDocument]
-    /// The tags of all virtual machines, ordered by machine name and key.
     package var tags: [MachineTagDocument]
-    /// The number of tags in the whole state.
     package var tagCount: Int
-    /// The number of rules on all pages together.
     package var ruleCount: Int
-    /// The value of `after` for the following page.
     package var next: String?
+
+    package static let schema = SchemaNotes(
+        "PoolState", "One page of the pool's state at an index of its log. All pages show the same index.",
+        [
+            Field("index", "The log index of the state."),
+            Field("time", "The pool time at that index."),
+            Field(
+                "firstIndex",
+                "The first index whose state the answering server can still show; absent in an answer about the current state."),
+            Field("pool", "The pool as a whole."),
+            Field("servers", "The servers, ordered by name. The master is not part of the state, so a former state has no master."),
+            Field("machines", "The virtual machines, ordered by name, without their vm.cfg."),
+            Field("goneMachines", "The ids of the machines that only the state `base` has; absent without `base`."),
+            Field("rules", "The rules, ordered by name."),
+            Field("tags", "The tags of all virtual machines, ordered by machine name and key."),
+            Field("tagCount", "The number of tags in the whole state."),
+            Field("ruleCount", "The number of rules on all pages together."),
+            Field("next", "The value of `after` for the following page."),
+        ])
 
     package init(
         index: UInt64, time: APITime, firstIndex: UInt64?, pool: PoolDocument, servers: [ServerDocument], machines: [MachineDocument],
@@ -49,11 +57,18 @@ package struct PoolStateDocument: PagedDocument, Hashable {
     }
 }
 
-/// A tag and its virtual machine.
-package struct MachineTagDocument: Codable, Hashable, Sendable {
+package struct MachineTagDocument: APIObject {
     package var machine: String
     package var key: String
     package var value: String
+
+    package static let schema = SchemaNotes(
+        "MachineTag", "A tag and its virtual machine.",
+        [
+            Field("machine", "The name of the virtual machine."),
+            Field("key", "The tag's key."),
+            Field("value", "The tag's value."),
+        ])
 
     package init(machine: String, key: String, value: String) {
         self.machine = machine
@@ -62,20 +77,26 @@ package struct MachineTagDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The changes between two indexes of the log, with their originators and reasons (`GET /v1/pool/diff`).
-package struct PoolDiffDocument: Codable, Hashable, Sendable {
+package struct PoolDiffDocument: APIObject {
     package var from: UInt64
     package var to: UInt64
-    /// The pool time at `from`.
     package var fromTime: APITime
-    /// The pool time at `to`.
     package var toTime: APITime
-    /// The first index whose state the answering server can still show.
     package var firstIndex: UInt64
-    /// The number of changed objects. It can be greater than the number in `objects`, which is limited.
     package var objectCount: Int
-    /// Ordered by kind: pool, server, vm, rule, token, account.
     package var objects: [ObjectDiffDocument]
+
+    package static let schema = SchemaNotes(
+        "PoolDiff", "The changes between two indexes of the log.",
+        [
+            Field("from", "The earlier log index."),
+            Field("to", "The later log index."),
+            Field("fromTime", "The pool time at `from`."),
+            Field("toTime", "The pool time at `to`."),
+            Field("firstIndex", "The first index whose state the answering server can still show."),
+            Field("objectCount", "The number of changed objects. It can be greater than the number in `objects`, which is limited."),
+            Field("objects", "The changed objects, ordered by kind."),
+        ])
 
     package init(
         from: UInt64, to: UInt64, fromTime: APITime, toTime: APITime, firstIndex: UInt64, objectCount: Int,
@@ -91,19 +112,30 @@ package struct PoolDiffDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// One changed object.
-package struct ObjectDiffDocument: Codable, Hashable, Sendable {
-    /// `pool`, `server`, `vm`, `rule`, `token` or `account`, as in events.
+package struct ObjectDiffDocument: APIObject {
     package var kind: String
     package var name: String
-    /// `added`, `removed` or `changed`. An object that was removed and created again with the same name is listed as removed and as added.
     package var change: String
-    /// The changed fields, ordered by name.
     package var fields: [FieldDiffDocument]
-    /// The number of log entries that changed the object. It can be greater than the number in `entries`, which is limited.
     package var entryCount: Int
-    /// The newest of these entries, oldest first.
     package var entries: [ChangeEntryDocument]
+
+    package static let schema = SchemaNotes(
+        "ObjectDiff", "An object that was added, removed or changed.",
+        [
+            Field("kind", .changedObject, "The kind of the object, as in events."),
+            Field("name", "The object's name."),
+            Field(
+                "change", .objectChange,
+                """
+                The kind of the change. An object that was removed and created again with the same name is listed as removed and as added.
+                """),
+            Field("fields", "The changed fields, ordered by name."),
+            Field(
+                "entryCount",
+                "The number of log entries that changed the object. It can be greater than the number in `entries`, which is limited."),
+            Field("entries", "The newest of these entries, oldest first."),
+        ])
 
     package init(
         kind: String, name: String, change: String, fields: [FieldDiffDocument], entryCount: Int, entries: [ChangeEntryDocument]
@@ -117,14 +149,18 @@ package struct ObjectDiffDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// One field before and after the change, as text. Long texts are cut after 1,024 characters.
-package struct FieldDiffDocument: Codable, Hashable, Sendable {
-    /// The path in the object's document, such as `requirements.memoryMiB`, or `tags.KEY` for a tag.
+package struct FieldDiffDocument: APIObject {
     package var name: String
-    /// Absent if the field did not exist before.
     package var before: String?
-    /// Absent if the field no longer exists.
     package var after: String?
+
+    package static let schema = SchemaNotes(
+        "FieldDiff", "A field before and after a change, as text. Long texts are cut after 1,024 characters.",
+        [
+            Field("name", "The path in the object's document, such as `requirements.memoryMiB`, or `tags.KEY` for a tag."),
+            Field("before", "The former value. Absent if the field did not exist before."),
+            Field("after", "The new value. Absent if the field no longer exists."),
+        ])
 
     package init(name: String, before: String?, after: String?) {
         self.name = name
@@ -133,19 +169,24 @@ package struct FieldDiffDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A log entry that changed an object.
-package struct ChangeEntryDocument: Codable, Hashable, Sendable {
+package struct ChangeEntryDocument: APIObject {
     package var index: UInt64
-    /// Pool time.
     package var time: APITime
-    /// The originator, such as `operator admin`.
     package var principal: String
-    /// Absent if none was given.
     package var reason: String?
-    /// The kind of the event; absent if the entry recorded no event for this object.
     package var kind: String?
-    /// The message of the event.
     package var message: String?
+
+    package static let schema = SchemaNotes(
+        "ChangeEntry", "A log entry that changed an object, with its originator, time and reason.",
+        [
+            Field("index", "The log index."),
+            Field("time", "The pool time of the entry."),
+            Field("principal", .principal, "The originator, such as `operator admin`."),
+            Field("reason", "The reason that the originator gave; absent if there is none."),
+            Field("kind", .eventKind, "The kind of the event; absent if the entry recorded no event for this object."),
+            Field("message", "The message of the event."),
+        ])
 
     package init(index: UInt64, time: APITime, principal: String, reason: String?, kind: String?, message: String?) {
         self.index = index

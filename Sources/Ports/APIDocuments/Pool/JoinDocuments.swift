@@ -1,31 +1,40 @@
-/// The request of a server to join the pool (`POST /v1/join`). It contains a secret: never log it.
-package struct JoinRequestDocument: Codable, Hashable, Sendable {
-    /// The UUID of the token's pool.
+package struct JoinRequestDocument: APIObject {
     package var pool: String
     package var tokenID: UInt64
-    /// The token's one-time secret: 32 bytes in base64url without padding.
     package var secret: String
-    /// The server's name.
     package var name: String
-    /// The server's `HOST:PORT` on the peer network.
     package var peerAddress: String
-    /// The `HOST:PORT` of the server's query port.
     package var apiAddress: String
-    /// The UUID of the server's data directory.
     package var storage: String
-    /// The server's certificate signing request in PEM, for an EC P-256 key.
     package var signingRequest: String
-    /// The HMAC-SHA-256 of the signing request's DER with the secret as key: 32 bytes in base64url without padding. It proves that the
-    /// owner of the secret made the signing request.
     package var signingRequestCode: String
-    /// The server's clock. The pool refuses a difference of more than 30 s.
     package var time: APITime
-    /// The hypervisor: `simulated` or `xen`.
     package var hypervisor: String
-    /// The SMBIOS UUID of the server's mainboard; absent if unknown.
     package var hardware: String?
-    /// The server's CPUs, for a comparison with those of the other servers; absent if unknown.
     package var processor: ProcessorDocument?
+
+    package static let schema = SchemaNotes(
+        "JoinRequest", "The request of a server to join the pool. `ovm pool join` creates it. It contains a secret: never log it.",
+        [
+            Field("pool", .uuid, "The UUID of the token's pool."),
+            Field("tokenID", .positive, "The number of the join token."),
+            Field("secret", .secret, "The token's one-time secret: 32 bytes in base64url without padding."),
+            Field("name", .serverName, "The server's name."),
+            Field("peerAddress", .address, "The server's `HOST:PORT` on the peer network."),
+            Field("apiAddress", .address, "The `HOST:PORT` of the server's query port."),
+            Field("storage", .uuid, "The UUID of the server's data directory."),
+            Field("signingRequest", "The server's certificate signing request in PEM, for an EC P-256 key."),
+            Field(
+                "signingRequestCode", .secret,
+                """
+                The HMAC-SHA-256 of the signing request's DER with the secret as key: 32 bytes in base64url without padding. It proves \
+                that the owner of the secret made the signing request.
+                """),
+            Field("time", "The server's clock. The pool refuses a difference of more than 30 s."),
+            Field("hypervisor", .words(["simulated", "xen"]), "The hypervisor: `simulated` or `xen`."),
+            Field("hardware", .uuid, "The SMBIOS UUID of the server's mainboard; absent if unknown."),
+            Field("processor", "The server's CPUs, for a comparison with those of the other servers; absent if unknown."),
+        ])
 
     package init(
         pool: String, tokenID: UInt64, secret: String, name: String, peerAddress: String, apiAddress: String, storage: String,
@@ -48,26 +57,37 @@ package struct JoinRequestDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The answer to a join. It contains the authority's private key: never log it, and store it with mode 0600.
-package struct JoinAnswerDocument: Codable, Hashable, Sendable {
-    /// The pool's UUID.
+package struct JoinAnswerDocument: APIObject {
     package var pool: String
     package var poolName: String
     package var serverID: UInt64
-    /// The server's certificate in PEM.
     package var certificate: String
-    /// The authority's certificate in PEM.
     package var authorityCertificate: String
-    /// The authority's private key in PEM.
     package var authorityKey: String
-    /// The roles that the token granted: `vm`, `utility` or both.
     package var roles: [String]
-    /// All members, including the new server.
     package var members: [MemberDocument]
-    /// One sentence for each pair of servers, and direction, between which virtual machines cannot migrate live. Absent if there are none.
     package var warnings: [String]?
-    /// The generation of the pool. Absent if the pool was never started again on one server.
     package var generation: UInt64?
+
+    package static let schema = SchemaNotes(
+        "JoinAnswer", "The answer to a join. It contains the authority's private key: never log it, and store it with mode 0600.",
+        [
+            Field("pool", "The pool's UUID."),
+            Field("poolName", "The pool's name."),
+            Field("serverID", "The number of the new server."),
+            Field("certificate", "The server's certificate in PEM."),
+            Field("authorityCertificate", "The authority's certificate in PEM."),
+            Field("authorityKey", "The authority's private key in PEM."),
+            Field("roles", .role, "The roles that the token granted: `vm`, `utility` or both."),
+            Field("members", "All members, including the new server."),
+            Field(
+                "warnings",
+                """
+                One sentence for each pair of servers, and direction, between which virtual machines cannot migrate live. Absent if there \
+                are none.
+                """),
+            Field("generation", "The generation of the pool. Absent if the pool was never started again on one server."),
+        ])
 
     package init(
         pool: String, poolName: String, serverID: UInt64, certificate: String, authorityCertificate: String, authorityKey: String,
@@ -86,16 +106,26 @@ package struct JoinAnswerDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The answer to a join with `?dryRun=true`. Everything was checked and nothing was changed.
-package struct JoinCheckedDocument: Codable, Hashable, Sendable {
+package struct JoinCheckedDocument: APIObject {
     package var pool: String
     package var poolName: String
     package var roles: [String]
-    /// How far the joining server's clock is ahead of the answering server's clock; negative if it is behind.
     package var clockDifferenceMilliseconds: Int64
     package var members: [MemberDocument]
-    /// As in the answer to a join.
     package var warnings: [String]?
+
+    package static let schema = SchemaNotes(
+        "JoinChecked", "The answer to a join with dryRun: the join would succeed.",
+        [
+            Field("pool", "The pool's UUID."),
+            Field("poolName", "The pool's name."),
+            Field("roles", .role, "The roles that the token grants."),
+            Field(
+                "clockDifferenceMilliseconds",
+                "How far the joining server's clock is ahead of the answering server's clock; negative if it is behind."),
+            Field("members", "All members of the pool."),
+            Field("warnings", "The warnings about live migration, as in the answer to a join."),
+        ])
 
     package init(
         pool: String, poolName: String, roles: [String], clockDifferenceMilliseconds: Int64, members: [MemberDocument],
@@ -110,14 +140,22 @@ package struct JoinCheckedDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A member of the pool with its addresses.
-package struct MemberDocument: Codable, Hashable, Sendable {
+package struct MemberDocument: APIObject {
     package var id: UInt64
     package var name: String
     package var peerAddress: String
     package var apiAddress: String
-    /// The SHA-256 of the server's public key, 64 hexadecimal digits. Other servers identify the server by this key.
     package var key: String
+
+    package static let schema = SchemaNotes(
+        "Member", "A member of the pool.",
+        [
+            Field("id", "The server's number."),
+            Field("name", "The server's name."),
+            Field("peerAddress", "The server's `HOST:PORT` on the peer network."),
+            Field("apiAddress", "The `HOST:PORT` of the server's query port."),
+            Field("key", "The SHA-256 of the server's public key, 64 hexadecimal digits. Other servers identify the server by this key."),
+        ])
 
     package init(id: UInt64, name: String, peerAddress: String, apiAddress: String, key: String) {
         self.id = id

@@ -1,12 +1,19 @@
-/// The Server Pool Master, as far as the answering server knows (`GET /v1/master`).
-package struct MasterDocument: Codable, Hashable, Sendable {
-    /// Absent if no master is known.
+import PoolModel
+
+package struct MasterDocument: APIObject {
     package var master: ServerReference?
     package var term: UInt64
-    /// The answering server.
     package var answeredBy: ServerReference
-    /// Whether the answering server is the master and ready for requests.
     package var isMaster: Bool
+
+    package static let schema = SchemaNotes(
+        "Master", "The Server Pool Master.",
+        [
+            Field("master", "The master. Absent if no master is known."),
+            Field("term", "The election that chose the master, as a number."),
+            Field("answeredBy", "The answering server."),
+            Field("isMaster", "Whether the answering server is the master and ready for requests."),
+        ])
 
     package init(master: ServerReference?, term: UInt64, answeredBy: ServerReference, isMaster: Bool) {
         self.master = master
@@ -16,12 +23,18 @@ package struct MasterDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A server with its number, name and query port.
-package struct ServerReference: Codable, Hashable, Sendable {
+package struct ServerReference: APIObject {
     package var id: UInt64
     package var name: String
-    /// The `HOST:PORT` of the server's query port.
     package var apiAddress: String
+
+    package static let schema = SchemaNotes(
+        "ServerReference", "A server with its query port.",
+        [
+            Field("id", "The server's number."),
+            Field("name", "The server's name."),
+            Field("apiAddress", "The `HOST:PORT` of the server's query port."),
+        ])
 
     package init(id: UInt64, name: String, apiAddress: String) {
         self.id = id
@@ -30,27 +43,39 @@ package struct ServerReference: Codable, Hashable, Sendable {
     }
 }
 
-/// The pool as a whole (`GET /v1/pool`).
-package struct PoolDocument: Codable, Hashable, Sendable {
-    /// The pool's UUID.
+package struct PoolDocument: APIObject {
     package var id: String
     package var name: String
-    /// The SHA-256 of the public key of the pool's authority, in hexadecimal.
     package var authority: String
-    /// The format version by which commands are applied.
     package var formatVersion: Int
-    /// Pool time.
     package var time: APITime
     package var settings: PoolSettingsDocument
     package var servers: ServerCountsDocument
     package var machines: MachineCountsDocument
-    /// The resources of all active servers together.
     package var capacity: ResourcesDocument
-    /// The free part of the capacity.
     package var free: ResourcesDocument
-    /// The servers that need an operator, with the reason and what to do, ordered by name: their agents wait, or they are unreachable.
-    /// The failed checks of the servers follow. Absent if there are none.
     package var blockedReasons: [String]?
+
+    package static let schema = SchemaNotes(
+        "Pool", "The pool as a whole.",
+        [
+            Field("id", "The pool's UUID."),
+            Field("name", "The pool's name."),
+            Field("authority", "The SHA-256 of the public key of the pool's authority, in hexadecimal."),
+            Field("formatVersion", "The format version by which commands are applied."),
+            Field("time", "The pool time."),
+            Field("settings", "The pool-wide settings."),
+            Field("servers", "The numbers of its servers."),
+            Field("machines", "The numbers of its virtual machines."),
+            Field("capacity", "The resources of all active servers together."),
+            Field("free", "The free part of the capacity."),
+            Field(
+                "blockedReasons",
+                """
+                The servers that need an operator, with the reason and what to do, ordered by name: their agents wait, or they are \
+                unreachable. The failed checks of the servers follow. Absent if there are none.
+                """),
+        ])
 
     package init(
         id: String, name: String, authority: String, formatVersion: Int, time: APITime, settings: PoolSettingsDocument,
@@ -71,20 +96,28 @@ package struct PoolDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The pool-wide settings (`GET /v1/pool/settings`).
-package struct PoolSettingsDocument: Codable, Hashable, Sendable {
-    /// The number of virtual CPUs for each physical CPU.
+package struct PoolSettingsDocument: APIObject {
     package var overcommitRatio: Int
-    /// The greatest number of servers that vote.
     package var voterLimit: Int
-    /// The names of the voters that an administrator has chosen; absent if the pool chooses them.
     package var voters: [String]?
-    /// The time without contact, in seconds, after which a voter is replaced by a server that is up to date.
     package var voterReplacementSeconds: Int64
-    /// Devices and folders whose files accounts without the role administrator may use as disks; absent if there are none.
     package var allowedDiskPaths: [String]?
-    /// The log index of the last change; 0 before the first.
     package var changedAt: UInt64
+
+    package static let schema = SchemaNotes(
+        "PoolSettings", "Pool-wide settings.",
+        [
+            Field("overcommitRatio", .whole(PoolLimits.overcommitRatio), "The number of virtual CPUs for each physical CPU."),
+            Field("voterLimit", .oneOf(PoolLimits.voterLimits), "The greatest number of servers that vote."),
+            Field("voters", "The names of the voters that an administrator has chosen; absent if the pool chooses them."),
+            Field(
+                "voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds),
+                "The time without contact, in seconds, after which a voter is replaced by a server that is up to date."),
+            Field(
+                "allowedDiskPaths",
+                "Devices and folders whose files accounts without the role administrator may use as disks; absent if there are none."),
+            Field("changedAt", "The log index of the last change; 0 before the first."),
+        ])
 
     package init(
         overcommitRatio: Int, voterLimit: Int, voterReplacementSeconds: Int64, allowedDiskPaths: [String]? = nil, changedAt: UInt64
@@ -97,14 +130,18 @@ package struct PoolSettingsDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The pool's certificate authority (`GET /v1/pool/authority`), without its private key.
-package struct AuthorityDocument: Codable, Hashable, Sendable {
-    /// The certificate in PEM.
+package struct AuthorityDocument: APIObject {
     package var certificate: String
-    /// The SHA-256 of its public key, 64 hexadecimal digits.
     package var key: String
-    /// Whether the pool is replacing the authority.
     package var isBeingReplaced: Bool
+
+    package static let schema = SchemaNotes(
+        "Authority", "The pool's certificate authority.",
+        [
+            Field("certificate", "The certificate in PEM."),
+            Field("key", "The SHA-256 of its public key, 64 hexadecimal digits."),
+            Field("isBeingReplaced", "Whether the pool is replacing the authority."),
+        ])
 
     package init(certificate: String, key: String, isBeingReplaced: Bool) {
         self.certificate = certificate
@@ -113,11 +150,18 @@ package struct AuthorityDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The numbers of servers in the pool.
-package struct ServerCountsDocument: Codable, Hashable, Sendable {
+package struct ServerCountsDocument: APIObject {
     package var total: Int
     package var reachable: Int
     package var inMaintenance: Int
+
+    package static let schema = SchemaNotes(
+        "ServerCounts", "The numbers of servers.",
+        [
+            Field("total", "The number of all servers."),
+            Field("reachable", "The number of servers that the master reaches."),
+            Field("inMaintenance", "The number of servers in maintenance."),
+        ])
 
     package init(total: Int, reachable: Int, inMaintenance: Int) {
         self.total = total
@@ -126,11 +170,18 @@ package struct ServerCountsDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The numbers of virtual machines in the pool.
-package struct MachineCountsDocument: Codable, Hashable, Sendable {
+package struct MachineCountsDocument: APIObject {
     package var total: Int
-    /// The number of machines for each status, such as `Running`. A status without machines is absent.
     package var byStatus: [String: Int]
+
+    package static let schema = SchemaNotes(
+        "MachineCounts", "The numbers of virtual machines, in total and for each status.",
+        [
+            Field("total", "The number of all virtual machines."),
+            Field(
+                "byStatus", .machineStatus,
+                "The number of machines for each status, such as `Running`. A status without machines is absent."),
+        ])
 
     package init(total: Int, byStatus: [String: Int]) {
         self.total = total
@@ -138,12 +189,18 @@ package struct MachineCountsDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// Amounts of server resources for virtual machines.
-package struct ResourcesDocument: Codable, Hashable, Sendable {
+package struct ResourcesDocument: APIObject {
     package var memoryMiB: Int
     package var virtualCPUs: Int
-    /// The bandwidth in kilobits (1,000 bits) per second.
     package var networkKbps: Int
+
+    package static let schema = SchemaNotes(
+        "Resources", "Amounts of server resources for virtual machines.",
+        [
+            Field("memoryMiB", "The memory."),
+            Field("virtualCPUs", "The number of virtual CPUs."),
+            Field("networkKbps", "The bandwidth in kilobits (1,000 bits) per second."),
+        ])
 
     package init(memoryMiB: Int, virtualCPUs: Int, networkKbps: Int) {
         self.memoryMiB = memoryMiB
@@ -152,22 +209,35 @@ package struct ResourcesDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to change pool-wide settings (`PATCH /v1/pool/settings`). Absent values stay unchanged.
-package struct ChangeSettingsRequest: Codable, Hashable, Sendable {
-    /// The number of virtual CPUs for each physical CPU, 1 to 64.
+package struct ChangeSettingsRequest: APIObject {
     package var overcommitRatio: Int?
-    /// The greatest number of servers that vote: 1, 3, 5 or 7.
     package var voterLimit: Int?
-    /// The names of the servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them.
     package var voters: [String]?
-    /// The time without contact after which a voter is replaced by a server that is up to date: 10 to 2,592,000 (30 days) seconds.
     package var voterReplacementSeconds: Int64?
-    /// Absolute paths of devices and folders whose files users may use as disks.
     package var allowDiskPaths: [String]?
-    /// Paths that are no longer released to users.
     package var disallowDiskPaths: [String]?
-    /// Whether to set the pool's time back to the real time, after a wrong clock had put it ahead.
     package var correctTime: Bool?
+
+    package static let schema = SchemaNotes(
+        "ChangeSettings", "A change of pool-wide settings. Absent values stay unchanged.",
+        [
+            Field("overcommitRatio", .whole(PoolLimits.overcommitRatio), "The number of virtual CPUs for each physical CPU, 1 to 64."),
+            Field("voterLimit", .oneOf(PoolLimits.voterLimits), "The greatest number of servers that vote: 1, 3, 5 or 7."),
+            Field("voters", count: 0...7, "The names of the servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them."),
+            Field(
+                "voterReplacementSeconds", .whole(PoolLimits.voterReplacementSeconds),
+                """
+                The time without contact after which a voter is replaced by a server that is up to date: 10 to 2,592,000 (30 days) \
+                seconds.
+                """),
+            Field(
+                "allowDiskPaths", .mediumPath, count: 0...PoolLimits.allowedDiskPaths,
+                "Absolute paths of devices and folders whose files users may use as disks."),
+            Field(
+                "disallowDiskPaths", .mediumPath, count: 0...PoolLimits.allowedDiskPaths,
+                "Paths that users may no longer use for new disks."),
+            Field("correctTime", "Whether to set the pool's time back to the real time, after a wrong clock had put it ahead."),
+        ])
 
     package init(
         overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacementSeconds: Int64? = nil, allowDiskPaths: [String]? = nil,

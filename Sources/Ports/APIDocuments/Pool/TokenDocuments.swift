@@ -1,11 +1,17 @@
-/// A new join token (`POST /v1/tokens`). No other answer has the token's text.
-package struct TokenCreatedDocument: Codable, Hashable, Sendable {
+package struct TokenCreatedDocument: APIObject {
     package var id: UInt64
-    /// The text for `ovm pool join`; see `JoinTokenText`. It is a secret.
     package var token: String
-    /// `vm`, `utility` or both.
     package var roles: [String]
     package var expiresAt: APITime
+
+    package static let schema = SchemaNotes(
+        "TokenCreated", "A new join token. No other answer has its text.",
+        [
+            Field("id", "The token's number."),
+            Field("token", "The text for `ovm pool join`. It is a secret."),
+            Field("roles", .role, "The roles of the joining server."),
+            Field("expiresAt", "The end of the token."),
+        ])
 
     package init(id: UInt64, token: String, roles: [String], expiresAt: APITime) {
         self.id = id
@@ -15,18 +21,25 @@ package struct TokenCreatedDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A join token without its secret.
-package struct TokenDocument: Codable, Hashable, Sendable {
+package struct TokenDocument: PageElement {
     package var id: UInt64
-    /// `vm`, `utility` or both.
     package var roles: [String]
     package var expiresAt: APITime
-    /// `unused`, `used`, `revoked` or `expired`.
     package var status: String
-    /// The name of the server that joined with the token; absent if there is none.
     package var usedBy: String?
-    /// The creator, such as `operator admin`.
     package var createdBy: String
+
+    package static let listKey = "tokens"
+    package static let schema = SchemaNotes(
+        "Token", "A join token without its secret.",
+        [
+            Field("id", "The token's number."),
+            Field("roles", .role, "The roles of the joining server."),
+            Field("expiresAt", "The end of the token."),
+            Field("status", .tokenStatus, "Whether a server can still join with the token."),
+            Field("usedBy", "The name of the server that joined with the token; absent if there is none."),
+            Field("createdBy", .principal, "The creator, such as `operator admin`."),
+        ])
 
     package init(id: UInt64, roles: [String], expiresAt: APITime, status: String, usedBy: String?, createdBy: String) {
         self.id = id
@@ -38,29 +51,18 @@ package struct TokenDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// All join tokens, oldest first (`GET /v1/tokens`).
-package struct TokenListDocument: PagedDocument, Hashable {
-    package var tokens: [TokenDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(tokens: [TokenDocument], next: String? = nil) {
-        self.tokens = tokens
-        self.next = next
-    }
-
-    package mutating func append(_ page: TokenListDocument) {
-        tokens += page.tokens
-        next = page.next
-    }
-}
-
-/// The request to create a join token (`POST /v1/tokens`).
-package struct CreateTokenRequest: Codable, Hashable, Sendable {
-    /// `vm`, `utility` or both; both if absent.
+package struct CreateTokenRequest: APIObject {
     package var roles: [String]?
-    /// The lifetime, 60 (1 minute) to 2,592,000 (30 days) seconds; 10,800 (3 hours) if absent.
     package var ttlSeconds: Int64?
+
+    package static let schema = SchemaNotes(
+        "CreateToken", "A new join token.",
+        [
+            Field("roles", .role, count: 1...2, "The roles of the joining server; both if absent."),
+            Field(
+                "ttlSeconds", .whole(60...2_592_000),
+                "The lifetime, 60 (1 minute) to 2,592,000 (30 days) seconds; 10,800 (3 hours) if absent."),
+        ])
 
     /// The default lifetime.
     package static let defaultTTLSeconds: Int64 = 10_800

@@ -1,19 +1,28 @@
-/// A rule that keeps virtual machines together or apart (`GET /v1/rules/{name}`).
-package struct RuleDocument: Codable, Hashable, Sendable {
+import PoolModel
+
+package struct RuleDocument: PageElement {
     package var name: String
     package var id: UInt64
-    /// `affinity` or `anti-affinity`.
     package var kind: String
-    /// `hard` or `soft`.
     package var strength: String
-    /// The names of the virtual machines that the rule lists.
     package var machines: [String]
-    /// Tag selectors `KEY` or `KEY=VALUE`. The rule also applies to all machines with such a tag.
     package var tags: [String]
-    /// The current members. Only in the answer about a single rule.
     package var members: [RuleMemberDocument]?
-    /// The servers on which the rule is broken now. Running machines are not moved.
     package var broken: [RuleBreachDocument]
+
+    package static let listKey = "rules"
+    package static let schema = SchemaNotes(
+        "Rule", "Keeps virtual machines together (affinity) or apart (anti-affinity).",
+        [
+            Field("name", "The rule's name."),
+            Field("id", "The rule's number."),
+            Field("kind", .ruleKind, "Whether the rule keeps its members together or apart."),
+            Field("strength", .ruleStrength, "A `hard` rule prevents starts. A `soft` rule only influences the choice of the server."),
+            Field("machines", "The names of the virtual machines that the rule lists."),
+            Field("tags", .tagSelector, "Tag selectors `KEY` or `KEY=VALUE`. The rule also applies to all machines with such a tag."),
+            Field("members", "The current members. Only in the answer about a single rule."),
+            Field("broken", "The servers on which the rule is broken now. Running machines are not moved."),
+        ])
 
     package init(
         name: String, id: UInt64, kind: String, strength: String, machines: [String], tags: [String], members: [RuleMemberDocument]?,
@@ -30,11 +39,16 @@ package struct RuleDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A virtual machine to which a rule applies.
-package struct RuleMemberDocument: Codable, Hashable, Sendable {
+package struct RuleMemberDocument: APIObject {
     package var machine: String
-    /// The server of the machine's placement; absent without a placement.
     package var server: String?
+
+    package static let schema = SchemaNotes(
+        "RuleMember", "A virtual machine to which a rule applies, and its server.",
+        [
+            Field("machine", "The name of the virtual machine."),
+            Field("server", "The server of the machine's placement; absent without a placement."),
+        ])
 
     package init(machine: String, server: String?) {
         self.machine = machine
@@ -42,13 +56,18 @@ package struct RuleMemberDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A server on which a rule is broken, with the members that break it.
-package struct RuleBreachDocument: Codable, Hashable, Sendable {
+package struct RuleBreachDocument: APIObject {
     package var server: String
-    /// The first of these machines, ordered by number.
     package var machines: [String]
-    /// The number of these machines.
     package var count: Int
+
+    package static let schema = SchemaNotes(
+        "RuleBreach", "A server on which a rule is broken.",
+        [
+            Field("server", "The server's name."),
+            Field("machines", "The first of these machines, ordered by number."),
+            Field("count", "The number of these machines."),
+        ])
 
     package init(server: String, machines: [String], count: Int) {
         self.server = server
@@ -57,33 +76,24 @@ package struct RuleBreachDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// All rules, ordered by name (`GET /v1/rules`).
-package struct RuleListDocument: PagedDocument, Hashable {
-    package var rules: [RuleDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(rules: [RuleDocument], next: String? = nil) {
-        self.rules = rules
-        self.next = next
-    }
-
-    package mutating func append(_ page: RuleListDocument) {
-        rules += page.rules
-        next = page.next
-    }
-}
-
-/// The request to create a rule (`POST /v1/rules`). It needs at least two virtual machines or one tag.
-package struct CreateRuleRequest: Codable, Hashable, Sendable {
+package struct CreateRuleRequest: APIObject {
     package var name: String
-    /// `affinity` or `anti-affinity`.
     package var kind: String
-    /// `hard` or `soft`; `hard` if absent.
     package var strength: String?
     package var machines: [String]?
-    /// `KEY` or `KEY=VALUE`.
     package var tags: [String]?
+
+    package static let schema = SchemaNotes(
+        "CreateRule", "A new rule. It needs at least two machines or one tag.",
+        [
+            Field("name", .ruleName, "The rule's name."),
+            Field("kind", .ruleKind, "Whether the rule keeps its members together or apart."),
+            Field("strength", .ruleStrength, "Whether the rule prevents starts; `hard` if absent."),
+            Field("machines", .machineName, count: 0...PoolLimits.machinesPerRule, "The names of the virtual machines."),
+            Field(
+                "tags", .tagSelector, count: 0...PoolLimits.tagsPerRule,
+                "Tag selectors `KEY` or `KEY=VALUE`. The rule applies to all machines with such a tag."),
+        ], leastElements: [("machines", 2), ("tags", 1)])
 
     package init(name: String, kind: String, strength: String? = nil, machines: [String]? = nil, tags: [String]? = nil) {
         self.name = name
@@ -94,16 +104,22 @@ package struct CreateRuleRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to change a rule (`PATCH /v1/rules/{name}`). Members are added and removed one by one, so two operators do not undo each
-/// other's changes. The name and kind cannot change.
-package struct ChangeRuleRequest: Codable, Hashable, Sendable {
-    /// `hard` or `soft`; unchanged if absent.
+package struct ChangeRuleRequest: APIObject {
     package var strength: String?
     package var addMachines: [String]?
     package var removeMachines: [String]?
-    /// Tag selectors `KEY` or `KEY=VALUE`, as in `removeTags`.
     package var addTags: [String]?
     package var removeTags: [String]?
+
+    package static let schema = SchemaNotes(
+        "ChangeRule", "A change of a rule. Absent values stay unchanged.",
+        [
+            Field("strength", .ruleStrength, "The new strength."),
+            Field("addMachines", .machineName, count: 0...PoolLimits.machinesPerRule, "The names of the virtual machines to add."),
+            Field("removeMachines", .machineName, count: 0...PoolLimits.machinesPerRule, "The names of the virtual machines to remove."),
+            Field("addTags", .tagSelector, count: 0...PoolLimits.tagsPerRule, "The tag selectors to add: `KEY` or `KEY=VALUE`."),
+            Field("removeTags", .tagSelector, count: 0...PoolLimits.tagsPerRule, "The tag selectors to remove."),
+        ])
 
     package init(
         strength: String? = nil, addMachines: [String]? = nil, removeMachines: [String]? = nil, addTags: [String]? = nil,
@@ -117,11 +133,16 @@ package struct ChangeRuleRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// A soft rule that a start on a server would break.
-package struct BrokenRuleDocument: Codable, Hashable, Sendable {
+package struct BrokenRuleDocument: APIObject {
     package var rule: String
-    /// A sentence that names the machines.
     package var message: String
+
+    package static let schema = SchemaNotes(
+        "BrokenRule", "A soft rule that a start on this server would break.",
+        [
+            Field("rule", "The rule's name."),
+            Field("message", "A sentence that names the machines."),
+        ])
 
     package init(rule: String, message: String) {
         self.rule = rule
@@ -129,23 +150,35 @@ package struct BrokenRuleDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The question where a new virtual machine would start (`POST /v1/explain`). Nothing is created.
-package struct ExplainRequest: Codable, Hashable, Sendable {
-    /// The vm.cfg text, at most 64 KiB.
+package struct ExplainRequest: APIObject {
     package var configuration: String
-    /// The names of the preferred servers; all servers of the pool if absent or empty.
     package var preferredServers: [String]?
-    /// The name of the machine; from the configuration if absent. The name of an existing machine asks where that machine would start with
-    /// this configuration.
     package var name: String?
-    /// Tags of the machine as `KEY` or `KEY=VALUE`, since rules can select machines by tag.
     package var tags: [String]?
-    /// The memory to assume instead, in MiB.
     package var memoryMiB: Int?
-    /// The number of virtual CPUs to assume instead.
     package var virtualCPUs: Int?
-    /// Servers that are assumed to be gone.
     package var without: [String]?
+
+    package static let schema = SchemaNotes(
+        "Explain", "A virtual machine that does not exist yet.",
+        [
+            Field("configuration", .configuration, "The vm.cfg text, at most 64 KiB."),
+            Field(
+                "preferredServers", .serverName, count: 0...PoolLimits.servers,
+                "The names of the preferred servers; all servers of the pool if absent or empty."),
+            Field(
+                "name", .newMachineName,
+                """
+                The name of the machine; from the configuration if absent. The name of an existing machine asks where that machine would \
+                start with this configuration.
+                """),
+            Field(
+                "tags", .tagSelector, count: 0...APILimits.explainedTags,
+                "Tags of the machine as `KEY` or `KEY=VALUE`, since rules can select machines by tag."),
+            Field("memoryMiB", .memory, "The memory to assume instead, in MiB."),
+            Field("virtualCPUs", .virtualCPUs, "The number of virtual CPUs to assume instead."),
+            Field("without", .serverName, count: 0...PoolLimits.servers, "Servers that are assumed to be gone."),
+        ])
 
     package init(
         configuration: String, preferredServers: [String]? = nil, name: String? = nil, tags: [String]? = nil, memoryMiB: Int? = nil,

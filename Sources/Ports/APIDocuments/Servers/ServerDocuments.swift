@@ -1,49 +1,81 @@
-/// One Oracle VM Server (`GET /v1/servers/{name}`).
-package struct ServerDocument: Codable, Hashable, Sendable {
+package struct ServerDocument: PageElement {
     package var id: UInt64
     package var name: String
-    /// `vm`, `utility` or both.
     package var roles: [String]
-    /// `active`, `maintenance`, `unreachable`, `blocked` (the agent waits for an operator), `dead` (an operator declared the server dead),
-    /// `stopped` (the agent was stopped in good order), or `joining` (the agent has not opened its first session yet).
     package var status: String
     package var isMaster: Bool
-    /// Whether the server votes in the election of the master. Absent in former states.
     package var isVoter: Bool?
     package var isReachable: Bool
     package var inMaintenance: Bool
-    /// The server's `HOST:PORT` on the peer network.
     package var peerAddress: String
-    /// The `HOST:PORT` of the server's query port.
     package var apiAddress: String
-    /// The next step for an operator, so that the server works again. If its agent waits for that, this also has the reason. Absent if the
-    /// server works.
     package var blockedReason: String?
-    /// The SHA-256 of the server's public key, in hexadecimal. Clients identify the server by it.
     package var key: String
-    /// Absent until the agent has opened its first session.
     package var session: SessionDocument?
-    /// Absent until the agent has opened its first session.
     package var facts: ServerFactsDocument?
-    /// The resources for all virtual machines together.
     package var capacity: ResourcesDocument
-    /// The free part of the capacity.
     package var free: ResourcesDocument
-    /// The reserved memory above the capacity, in MiB; absent if there is none.
     package var overcommittedMiB: Int?
-    /// The number of virtual machines that are placed on this server.
     package var machineCount: Int
     package var joinedAt: APITime
-    /// The SMBIOS UUID of the server's mainboard; absent until the firmware has reported one.
     package var hardware: String?
-    /// The virtual machines that are placed on this server, ordered by name, at most 1,000. Absent in lists.
     package var machines: [PlacedMachineDocument]?
-    /// Unmanaged domains of the pool's virtual machines in the server's last report, ordered by name; absent if there are none.
     package var unmanagedDomains: [UnmanagedDomainDocument]?
-    /// The servers to which virtual machines cannot migrate live from this server, ordered by name. Absent if there are none, and in lists.
     package var processorGaps: [ProcessorGapDocument]?
-    /// The checks of `ovm doctor` that fail in the server's agent, ordered by code. Absent if there are none, or if the agent is silent.
     package var failedChecks: [FailedCheckDocument]?
+
+    package static let listKey = "servers"
+    package static let schema = SchemaNotes(
+        "Server", "One Oracle VM Server.",
+        [
+            Field("id", "The server's number."),
+            Field("name", "The server's name."),
+            Field("roles", .role, "The server's roles."),
+            Field(
+                "status", .serverStatus,
+                """
+                `active`, `maintenance`, `unreachable`, `blocked` (the agent waits for an operator), `dead` (an operator declared the \
+                server dead), `stopped` (the agent was stopped in good order), or `joining` (the agent has not opened its first session \
+                yet).
+                """),
+            Field("isMaster", "Whether the server is the Server Pool Master."),
+            Field("isVoter", "Whether the server votes in the election of the master. Absent in former states."),
+            Field("isReachable", "Whether the master reaches the server."),
+            Field("inMaintenance", "Whether the server is in maintenance. No virtual machine starts there then."),
+            Field("peerAddress", "The server's `HOST:PORT` on the peer network."),
+            Field("apiAddress", "The `HOST:PORT` of the server's query port."),
+            Field(
+                "blockedReason",
+                """
+                The next step for an operator, so that the server works again. If its agent waits for that, this also has the reason. \
+                Absent if the server works.
+                """),
+            Field("key", "The SHA-256 of the server's public key, in hexadecimal. Clients identify the server by it."),
+            Field("session", "The last run of the agent. Absent until the agent has opened its first session."),
+            Field("facts", "The hardware and the hypervisor. Absent until the agent has opened its first session."),
+            Field("capacity", "The resources for all virtual machines together."),
+            Field("free", "The free part of the capacity."),
+            Field("overcommittedMiB", "The reserved memory above the capacity, in MiB; absent if there is none."),
+            Field("machineCount", "The number of virtual machines that are placed on this server."),
+            Field("joinedAt", "The time at which the server joined the pool."),
+            Field("hardware", "The SMBIOS UUID of the server's mainboard; absent until the firmware has reported one."),
+            Field("machines", "The virtual machines that are placed on this server, ordered by name, at most 1,000. Absent in lists."),
+            Field(
+                "unmanagedDomains",
+                "Unmanaged domains of the pool's virtual machines in the server's last report, ordered by name; absent if there are none."),
+            Field(
+                "processorGaps",
+                """
+                The servers to which virtual machines cannot migrate live from this server, ordered by name. Absent if there are none, and \
+                in lists.
+                """),
+            Field(
+                "failedChecks",
+                """
+                The checks of `ovm doctor` that fail in the server's agent, ordered by code. Absent if there are none, or if the agent is \
+                silent.
+                """),
+        ])
 
     package init(
         id: UInt64, name: String, roles: [String], status: String, isMaster: Bool, isReachable: Bool, inMaintenance: Bool,
@@ -78,11 +110,16 @@ package struct ServerDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// An unmanaged domain: a domain of a virtual machine of the pool that the pool did not start, or that was left over.
-package struct UnmanagedDomainDocument: Codable, Hashable, Sendable {
+package struct UnmanagedDomainDocument: APIObject {
     package var machine: String
-    /// The domain ID on the server.
     package var domain: UInt32
+
+    package static let schema = SchemaNotes(
+        "UnmanagedDomain", "An unmanaged domain of a virtual machine: the pool did not start it there.",
+        [
+            Field("machine", "The name of the virtual machine."),
+            Field("domain", "The domain ID on the server."),
+        ])
 
     package init(machine: String, domain: UInt32) {
         self.machine = machine
@@ -90,13 +127,20 @@ package struct UnmanagedDomainDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A virtual machine that is placed on the server.
-package struct PlacedMachineDocument: Codable, Hashable, Sendable {
+package struct PlacedMachineDocument: APIObject {
     package var name: String
-    /// The status, as in the virtual machine's document.
     package var status: String
-    /// The reason why no other server could run this machine now; absent if one could. Each machine is checked alone.
     package var blockedReason: String?
+
+    package static let schema = SchemaNotes(
+        "PlacedMachine", "A virtual machine that is placed on a server.",
+        [
+            Field("name", "The name of the virtual machine."),
+            Field("status", .machineStatus, "The status, as in the virtual machine's document."),
+            Field(
+                "blockedReason",
+                "The reason why no other server could run this machine now; absent if one could. Each machine is checked alone."),
+        ])
 
     package init(name: String, status: String, blockedReason: String?) {
         self.name = name
@@ -105,14 +149,20 @@ package struct PlacedMachineDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// One run of a server's agent.
-package struct SessionDocument: Codable, Hashable, Sendable {
+package struct SessionDocument: APIObject {
     package var number: UInt64
-    /// The identifier of the server's boot.
     package var boot: String
     package var agentVersion: String
-    /// Whether the session is open. A stop in good order closes it.
     package var isOpen: Bool
+
+    package static let schema = SchemaNotes(
+        "Session", "One run of a server's agent.",
+        [
+            Field("number", "The number of the session. It grows with each run."),
+            Field("boot", "The identifier of the server's boot."),
+            Field("agentVersion", "The version of the agent."),
+            Field("isOpen", "Whether the session is open. A stop in good order closes it."),
+        ])
 
     package init(number: UInt64, boot: String, agentVersion: String, isOpen: Bool) {
         self.number = number
@@ -122,24 +172,34 @@ package struct SessionDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The hardware, network, storage and hypervisor of a server.
-package struct ServerFactsDocument: Codable, Hashable, Sendable {
+package struct ServerFactsDocument: APIObject {
     package var totalMemoryMiB: Int
-    /// The memory of Xen itself, Domain-0 and domains outside the pool.
     package var reservedMemoryMiB: Int
-    /// Physical CPUs (hardware threads).
     package var processors: Int
     package var cards: [CardDocument]
     package var bridges: [BridgeDocument]
     package var storageRoots: [StorageRootDocument]
-    /// The supported domain types: `pv`, `pvh`, `hvm`.
     package var domainTypes: [String]
-    /// `simulated` or Xen's version.
     package var hypervisor: String
-    /// Absent if an older agent does not report it.
     package var processor: ProcessorDocument?
-    /// The average time that the agent's disk needs for a write; absent if the disk is fast enough for elections.
     package var slowWriteMilliseconds: Int64?
+
+    package static let schema = SchemaNotes(
+        "ServerFacts", "The hardware and hypervisor of a server.",
+        [
+            Field("totalMemoryMiB", "The memory of the server."),
+            Field("reservedMemoryMiB", "The memory of Xen itself, Domain-0 and domains outside the pool."),
+            Field("processors", "Physical CPUs (hardware threads)."),
+            Field("cards", "The network interface cards."),
+            Field("bridges", "The bridges."),
+            Field("storageRoots", "The directories and devices for disks."),
+            Field("domainTypes", .domainType, "The supported domain types: `pv`, `pvh`, `hvm`."),
+            Field("hypervisor", "Xen's version, or `simulated`."),
+            Field("processor", "The CPUs; absent if the agent does not report them."),
+            Field(
+                "slowWriteMilliseconds",
+                "The average time that the agent's disk needs for a write; absent if the disk is fast enough for elections."),
+        ])
 
     package init(
         totalMemoryMiB: Int, reservedMemoryMiB: Int, processors: Int, cards: [CardDocument], bridges: [BridgeDocument],
@@ -159,11 +219,16 @@ package struct ServerFactsDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A network interface card.
-package struct CardDocument: Codable, Hashable, Sendable {
+package struct CardDocument: APIObject {
     package var name: String
-    /// The speed in kilobits (1,000 bits) per second.
     package var speedKbps: Int
+
+    package static let schema = SchemaNotes(
+        "Card", "A network interface card.",
+        [
+            Field("name", "The name in Linux, such as `eth0`."),
+            Field("speedKbps", "The speed in kilobits (1,000 bits) per second."),
+        ])
 
     package init(name: String, speedKbps: Int) {
         self.name = name
@@ -171,10 +236,16 @@ package struct CardDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A bridge and the names of the cards behind it.
-package struct BridgeDocument: Codable, Hashable, Sendable {
+package struct BridgeDocument: APIObject {
     package var name: String
     package var cards: [String]
+
+    package static let schema = SchemaNotes(
+        "Bridge", "A bridge and its network interface cards.",
+        [
+            Field("name", "The name in Linux, such as `xenbr0`."),
+            Field("cards", "The names of the network interface cards behind the bridge."),
+        ])
 
     package init(name: String, cards: [String]) {
         self.name = name
@@ -182,14 +253,25 @@ package struct BridgeDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A directory for images, or a device.
-package struct StorageRootDocument: Codable, Hashable, Sendable {
+package struct StorageRootDocument: APIObject {
     package var path: String
-    /// Whether other servers have the same files there.
     package var isShared: Bool
     package var capacityMiB: Int
-    /// The identity that a device reports itself. Servers with the same one at the same path have the same disk. Absent for directories.
     package var identity: String?
+
+    package static let schema = SchemaNotes(
+        "StorageRoot", "A directory for disk images, or a device with an identity of its own.",
+        [
+            Field("path", "The absolute path on the server."),
+            Field("isShared", "Whether other servers have the same files there."),
+            Field("capacityMiB", "The size of the storage."),
+            Field(
+                "identity",
+                """
+                The identity that a device reports itself. Servers with the same one at the same path have the same disk. Absent for \
+                directories.
+                """),
+        ])
 
     package init(path: String, isShared: Bool, capacityMiB: Int, identity: String? = nil) {
         self.path = path
@@ -199,27 +281,19 @@ package struct StorageRootDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The declaration that a server is off (`POST /v1/servers/{name}/declare-dead`).
-package struct DeclareDeadRequest: Codable, Hashable, Sendable {
-    /// The number of the server's last session, as its document shows it. The pool refuses the request if the server was on after it.
+package struct DeclareDeadRequest: APIObject {
     package var session: UInt64
 
+    package static let schema = SchemaNotes(
+        "DeclareDead", "Declares that a server is off.",
+        [
+            Field(
+                "session", .positive,
+                """
+                The number of the server's last session, as its document shows it. The pool refuses the request if the server was on after \
+                it.
+                """)
+        ])
+
     package init(session: UInt64) { self.session = session }
-}
-
-/// All servers, ordered by name (`GET /v1/servers`).
-package struct ServerListDocument: PagedDocument, Hashable {
-    package var servers: [ServerDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(servers: [ServerDocument], next: String? = nil) {
-        self.servers = servers
-        self.next = next
-    }
-
-    package mutating func append(_ page: ServerListDocument) {
-        servers += page.servers
-        next = page.next
-    }
 }

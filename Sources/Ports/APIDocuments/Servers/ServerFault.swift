@@ -107,12 +107,20 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     }
 }
 
-/// A check that fails when the agent of a server runs it.
-package struct FailedCheckDocument: Codable, Hashable, Sendable {
-    /// The code of a `ServerFault`, or that of a newer agent.
+package struct FailedCheckDocument: APIObject {
     package var code: String
     package var cause: String
     package var remedy: String
+
+    package static let schema = SchemaNotes(
+        "FailedCheck", "A check of `ovm doctor` that fails in the agent of a server.",
+        [
+            Field(
+                "code",
+                "The code of the fault: \(ServerFault.allCases.map(\.rawValue).joined(separator: ", ")), or a code of a newer agent."),
+            Field("cause", "The fault and its consequence."),
+            Field("remedy", "The fix on that server."),
+        ])
 
     package init(code: String) {
         let fault = ServerFault(rawValue: code)

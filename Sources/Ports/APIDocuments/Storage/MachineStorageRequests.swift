@@ -1,9 +1,19 @@
-/// A disk of a new virtual machine. It needs either `sizeMiB` or `volume`.
-package struct NewDiskRequest: Codable, Hashable, Sendable {
-    /// The size of a new disk. If the machine has a template, the first sizes are for the template's disks, which can only grow.
+import PoolModel
+
+package struct NewDiskRequest: APIObject {
     package var sizeMiB: Int?
-    /// The name of an existing disk.
     package var volume: String?
+
+    package static let schema = SchemaNotes(
+        "NewDisk", "A disk of a new virtual machine: a new one with `sizeMiB`, or the existing `volume`.",
+        [
+            Field(
+                "sizeMiB", .whole(1...PoolLimits.volumeMebibytes),
+                """
+                The size of a new disk. If the machine has a template, the first sizes are for the template's disks, which can only grow.
+                """),
+            Field("volume", .volumeName, "The name of an existing disk."),
+        ])
 
     package init(sizeMiB: Int? = nil, volume: String? = nil) {
         self.sizeMiB = sizeMiB
@@ -11,16 +21,24 @@ package struct NewDiskRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The settings for the first boot of a guest with cloud-init. They are stored in the pool's log, so they must not have secrets.
-package struct FirstBootRequest: Codable, Hashable, Sendable {
-    /// The name that the guest gives itself; the name of the machine if absent.
+package struct FirstBootRequest: APIObject {
     package var hostName: String?
-    /// Public SSH keys, as in `authorized_keys`: at most 32, of 16 KiB in all.
     package var keys: [String]?
-    /// `ADDRESS/PREFIX`, such as `10.0.0.7/24`. The guest uses DHCP if absent.
     package var address: String?
     package var gateway: String?
     package var nameServers: [String]?
+
+    package static let schema = SchemaNotes(
+        "FirstBoot", "The settings for the first boot of a guest with cloud-init. The pool's log keeps them, so send no secrets.",
+        [
+            Field("hostName", .hostName, "The name that the guest gives itself; the name of the machine if absent."),
+            Field(
+                "keys", .publicKey, count: 0...PoolLimits.firstBootKeys,
+                "Public SSH keys, as in `authorized_keys`: at most 32, of 16 KiB in all."),
+            Field("address", .networkAddress, "`ADDRESS/PREFIX`, such as `10.0.0.7/24`. The guest uses DHCP if absent."),
+            Field("gateway", .ipAddress, "The address of the router. It needs `address`."),
+            Field("nameServers", .ipAddress, count: 0...PoolLimits.nameServers, "The addresses of the DNS servers."),
+        ])
 
     package init(
         hostName: String? = nil, keys: [String]? = nil, address: String? = nil, gateway: String? = nil, nameServers: [String]? = nil
@@ -33,19 +51,24 @@ package struct FirstBootRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to clone a virtual machine with its disks (`POST /v1/vms/{name}/clone`). It may run meanwhile: its clone then starts as
-/// after a power cut.
-package struct CloneMachineRequest: Codable, Hashable, Sendable {
-    /// The name of the clone.
+package struct CloneMachineRequest: APIObject {
     package var name: String
-    /// The name of the repository for the disks. If absent, they stay in the repository of their originals.
     package var repository: String?
-    /// Settings that replace those of the original; absent if the guest keeps its own.
     package var firstBoot: FirstBootRequest?
-    /// Whether the clone starts as soon as its disks are ready (default: false).
     package var start: Bool?
-    /// The name of the group that shares the clone (default: the only group of the caller).
     package var group: String?
+
+    package static let schema = SchemaNotes(
+        "CloneMachine", "A clone of a virtual machine with its disks.",
+        [
+            Field("name", .newMachineName, "The name of the clone."),
+            Field(
+                "repository", .repositoryName,
+                "The name of the repository for the disks. If absent, they stay in the repository of their originals."),
+            Field("firstBoot", "Settings that replace those of the original; absent if the guest keeps its own."),
+            Field("start", "Whether the clone starts as soon as its disks are ready (default: false)."),
+            Field("group", .groupName, "The name of the group that shares the clone (default: the only group of the caller)."),
+        ])
 
     package init(
         name: String, repository: String? = nil, firstBoot: FirstBootRequest? = nil, start: Bool? = nil, group: String? = nil

@@ -1,32 +1,42 @@
-/// A part of the pool's storage (`GET /v1/repositories/{name}`).
-package struct RepositoryDocument: Codable, Hashable, Sendable {
+import PoolModel
+
+package struct RepositoryDocument: PageElement {
     package var name: String
     package var id: UInt64
-    /// `folder` or `thin-pool`.
     package var kind: String
-    /// The absolute path of a folder, or `GROUP/POOL` of a thin pool. It is the same on all servers.
     package var location: String
-    /// The identifier that the storage carries itself.
     package var identity: String
-    /// `preparing`, `ready`, or `unreachable` if no server sees it.
     package var status: String
-    /// The task that prepares the repository; absent if it is prepared.
     package var task: UInt64?
-    /// Absent if no server sees the repository, as for `freeMiB`.
     package var capacityMiB: Int?
     package var freeMiB: Int?
-    /// Whether a disk can be cloned without copying it. Absent if no server sees the repository.
     package var canClone: Bool?
-    /// The names of the servers that see it.
     package var servers: [String]
-    /// The number of its volumes that the reader sees.
     package var volumeCount: Int
-    /// The sizes of all its volumes together. Absent if no server sees the repository, as for `binMiB`.
     package var allocatedMiB: Int?
-    /// The limit for `allocatedMiB`, in percent of the capacity.
     package var overcommitPercent: Int?
-    /// The space that deleted volumes still take.
     package var binMiB: Int?
+
+    package static let listKey = "repositories"
+    package static let schema = SchemaNotes(
+        "Repository", "A part of the pool's storage.",
+        [
+            Field("name", .repositoryName, "The repository's name."),
+            Field("id", "The repository's number."),
+            Field("kind", .repositoryKind, "The kind of the storage."),
+            Field("location", "The absolute path of a folder, or `GROUP/POOL` of a thin pool. It is the same on all servers."),
+            Field("identity", .uuid, "The identifier that the storage carries itself."),
+            Field("status", .repositoryStatus, "Whether the repository can be used. It is `unreachable` if no server sees it."),
+            Field("task", "The task that prepares the repository; absent if it is prepared."),
+            Field("capacityMiB", "The size of the storage; absent if no server sees the repository."),
+            Field("freeMiB", "The free space; absent if no server sees the repository."),
+            Field("canClone", "Whether a disk can be cloned without copying it. Absent if no server sees the repository."),
+            Field("servers", .serverName, "The names of the servers that see it."),
+            Field("volumeCount", "The number of its volumes that the reader sees."),
+            Field("allocatedMiB", "The sizes of all its volumes together. Absent if no server sees the repository, as for `binMiB`."),
+            Field("overcommitPercent", .whole(PoolLimits.overcommitPercents), "The limit for `allocatedMiB`, in percent of the capacity."),
+            Field("binMiB", "The space that deleted volumes still take."),
+        ])
 
     package init(
         name: String, id: UInt64, kind: String, location: String, identity: String, status: String, task: UInt64? = nil,
@@ -47,34 +57,22 @@ package struct RepositoryDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// All repositories, ordered by name (`GET /v1/repositories`).
-package struct RepositoryListDocument: PagedDocument, Hashable {
-    package var repositories: [RepositoryDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(repositories: [RepositoryDocument], next: String? = nil) {
-        self.repositories = repositories
-        self.next = next
-    }
-
-    package mutating func append(_ page: RepositoryListDocument) {
-        repositories += page.repositories
-        next = page.next
-    }
-}
-
-/// The request to add a repository (`POST /v1/repositories`). It needs either `path` or `thinPool`.
-package struct CreateRepositoryRequest: Codable, Hashable, Sendable {
+package struct CreateRepositoryRequest: APIObject {
     package var name: String
-    /// The absolute path of a folder. It must exist.
     package var path: String?
-    /// `GROUP/POOL` of an LVM thin pool.
     package var thinPool: String?
-    /// The name of a server that sees the storage; any server if absent.
     package var server: String?
-    /// Whether to take the repository away from the pool that owns it.
     package var takeOver: Bool?
+
+    package static let schema = SchemaNotes(
+        "CreateRepository", "A new repository. It needs either `path` or `thinPool`.",
+        [
+            Field("name", .repositoryName, "The repository's name."),
+            Field("path", .folder, "The absolute path of a folder. It must exist."),
+            Field("thinPool", .thinPool, "`GROUP/POOL` of an LVM thin pool."),
+            Field("server", .serverName, "The name of a server that sees the storage; any server if absent."),
+            Field("takeOver", "Whether to take the repository away from the pool that owns it."),
+        ])
 
     package init(name: String, path: String? = nil, thinPool: String? = nil, server: String? = nil, takeOver: Bool? = nil) {
         self.takeOver = takeOver
@@ -85,10 +83,18 @@ package struct CreateRepositoryRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to change a repository (`PATCH /v1/repositories/{name}`). Absent values stay unchanged.
-package struct ChangeRepositoryRequest: Codable, Hashable, Sendable {
+package struct ChangeRepositoryRequest: APIObject {
     package var name: String?
     package var overcommitPercent: Int?
+
+    package static let schema = SchemaNotes(
+        "ChangeRepository", "Changes of a repository. Absent values stay unchanged.",
+        [
+            Field("name", .repositoryName, "The new name."),
+            Field(
+                "overcommitPercent", .whole(PoolLimits.overcommitPercents),
+                "The limit for the sizes of all volumes together, in percent of the capacity."),
+        ])
 
     package init(name: String? = nil, overcommitPercent: Int? = nil) {
         self.name = name
@@ -96,24 +102,36 @@ package struct ChangeRepositoryRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// A file in a repository.
-package struct StoredFileDocument: Codable, Hashable, Sendable {
-    /// The path within the repository, or the name of a logical volume.
+package struct StoredFileDocument: PageElement {
     package var file: String
     package var bytes: Int64
-    /// The space that the file takes. It is less than `bytes` if the file has holes.
     package var allocatedBytes: Int64
     package var changedAt: APITime
-    /// The name of the volume that the file belongs to. Absent if the pool does not know the file.
     package var volume: String?
-    /// The virtual machines that have the file, under any path. Absent if there is none.
     package var machines: [String]?
-    /// The size that the pool has recorded for the volume. Absent unless the file has another size.
     package var expectedMiB: Int?
-    /// `own` if the file's note names its volume, `other` if it names another volume, and `none` if no pool has made or adopted the file.
     package var note: String?
-    /// The format of a foreign disk image. Absent for raw data and for all other files.
     package var format: String?
+
+    package static let listKey = "files"
+    package static let schema = SchemaNotes(
+        "File", "A file in a repository.",
+        [
+            Field("file", "The path within the repository, or the name of a logical volume."),
+            Field("bytes", "The length of the file."),
+            Field("allocatedBytes", "The space that the file takes. It is less than `bytes` if the file has holes."),
+            Field("changedAt", "The time of the file's last change."),
+            Field("volume", .volumeName, "The name of the volume that the file belongs to. Absent if the pool does not know the file."),
+            Field("machines", .machineName, "The virtual machines that have the file, under any path. Absent if there is none."),
+            Field("expectedMiB", "The size that the pool has recorded for the volume. Absent unless the file has another size."),
+            Field(
+                "note",
+                """
+                `own` if the file's note names its volume, `other` if it names another volume, and `none` if no pool has made or adopted \
+                the file. The pool changes and deletes only files with their `own` note.
+                """),
+            Field("format", .imageFormat, "The format of a foreign disk image. Absent for raw data and for all other files."),
+        ])
 
     package init(file: String, bytes: Int64, allocatedBytes: Int64, changedAt: APITime, volume: String?) {
         self.file = file
@@ -124,26 +142,7 @@ package struct StoredFileDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The files of a repository, ordered by path (`GET /v1/repositories/{name}/files`).
-package struct StoredFileListDocument: PagedDocument, Hashable {
-    package var files: [StoredFileDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(files: [StoredFileDocument], next: String? = nil) {
-        self.files = files
-        self.next = next
-    }
-
-    package mutating func append(_ page: StoredFileListDocument) {
-        files += page.files
-        next = page.next
-    }
-}
-
-/// A deleted volume in the bin of a repository.
-package struct DeletedVolumeDocument: Codable, Hashable, Sendable {
-    /// The value of `restoreFrom` that brings it back.
+package struct DeletedVolumeDocument: APIObject {
     package var entry: String
     package var name: String
     package var kind: String
@@ -151,6 +150,18 @@ package struct DeletedVolumeDocument: Codable, Hashable, Sendable {
     package var bytes: Int64
     package var allocatedBytes: Int64
     package var deletedAt: APITime
+
+    package static let schema = SchemaNotes(
+        "DeletedVolume", "A volume in the bin.",
+        [
+            Field("entry", "The value of `restoreFrom` that brings it back."),
+            Field("name", .volumeName, "The former name of the volume."),
+            Field("kind", .volumeKind, "The kind of the volume."),
+            Field("repository", .repositoryName, "The name of its repository."),
+            Field("bytes", "The length of its file."),
+            Field("allocatedBytes", "The space that its file takes."),
+            Field("deletedAt", "The time of the deletion."),
+        ])
 
     package init(entry: String, name: String, kind: String, repository: String, bytes: Int64, allocatedBytes: Int64, deletedAt: APITime) {
         self.entry = entry
@@ -163,9 +174,14 @@ package struct DeletedVolumeDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The deleted volumes of a repository, the newest first (`GET /v1/repositories/{name}/bin`).
-package struct BinDocument: Codable, Hashable, Sendable {
+package struct BinDocument: APIObject {
     package var volumes: [DeletedVolumeDocument]
+
+    package static let schema = SchemaNotes(
+        "Bin", "The deleted volumes of a repository.",
+        [
+            Field("volumes", "The deleted volumes, the newest first.")
+        ])
 
     package init(volumes: [DeletedVolumeDocument]) { self.volumes = volumes }
 }

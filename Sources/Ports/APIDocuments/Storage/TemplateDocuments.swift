@@ -1,27 +1,39 @@
-/// A prepared virtual machine from which others are made (`GET /v1/templates/{name}`).
-package struct TemplateDocument: Codable, Hashable, Sendable {
+package struct TemplateDocument: PageElement {
     package var name: String
     package var id: UInt64
     package var description: String
-    /// `making` until all its disks are complete, then `ready`. `failed` if a disk could not be made.
     package var status: String
-    /// A sentence about the cause of a failure; absent if there is none.
     package var cause: String?
-    /// The task that makes its disks; absent if they are complete.
     package var task: UInt64?
-    /// `pv`, `pvh` or `hvm`.
     package var domainType: String
     package var memoryMiB: Int
     package var virtualCPUs: Int
     package var disks: [TemplateDiskDocument]
-    /// Whether all accounts may use it.
     package var approved: Bool
-    /// The name of the account that it belongs to; absent if it belongs to none.
     package var owner: String?
-    /// The name of the group that shares it; absent if there is none.
     package var group: String?
-    /// The vm.cfg text. Only in the answer about a single template.
     package var configuration: String?
+
+    package static let listKey = "templates"
+    package static let schema = SchemaNotes(
+        "Template", "A prepared virtual machine.",
+        [
+            Field("name", .templateName, "The template's name."),
+            Field("id", "The template's number."),
+            Field("description", "A text for people."),
+            Field(
+                "status", .volumeStatus, "`making` until all its disks are complete, then `ready`. `failed` if a disk could not be made."),
+            Field("cause", "A sentence about the cause of a failure; absent if there is none."),
+            Field("task", "The task that makes its disks; absent if they are complete."),
+            Field("domainType", .domainType, "The type of the domain."),
+            Field("memoryMiB", "The memory of new virtual machines."),
+            Field("virtualCPUs", "The number of virtual CPUs of new virtual machines."),
+            Field("disks", "The disks, of which new virtual machines get copies."),
+            Field("approved", "Whether all accounts may use it."),
+            Field("owner", .accountName, "The name of the account that it belongs to; absent if it belongs to none."),
+            Field("group", .groupName, "The name of the group that shares it; absent if there is none."),
+            Field("configuration", "The vm.cfg text. Only in the answer about a single template."),
+        ])
 
     package init(
         name: String, id: UInt64, description: String, status: String, cause: String? = nil, task: UInt64? = nil, domainType: String,
@@ -45,12 +57,16 @@ package struct TemplateDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// A disk of a template.
-package struct TemplateDiskDocument: Codable, Hashable, Sendable {
-    /// The name of the volume.
+package struct TemplateDiskDocument: APIObject {
     package var volume: String
-    /// 0 until the size is known.
     package var sizeMiB: Int
+
+    package static let schema = SchemaNotes(
+        "TemplateDisk", "A disk of a template.",
+        [
+            Field("volume", .volumeName, "The name of the volume."),
+            Field("sizeMiB", "The size; 0 until it is known."),
+        ])
 
     package init(volume: String, sizeMiB: Int) {
         self.volume = volume
@@ -58,40 +74,30 @@ package struct TemplateDiskDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The templates, ordered by name (`GET /v1/templates`).
-package struct TemplateListDocument: PagedDocument, Hashable {
-    package var templates: [TemplateDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(templates: [TemplateDocument], next: String? = nil) {
-        self.templates = templates
-        self.next = next
-    }
-
-    package mutating func append(_ page: TemplateListDocument) {
-        templates += page.templates
-        next = page.next
-    }
-}
-
-/// The request to create a template (`POST /v1/templates`). It needs either `fromMachine` or `fromPackage`.
-package struct CreateTemplateRequest: Codable, Hashable, Sendable {
+package struct CreateTemplateRequest: APIObject {
     package var name: String
-    /// A text for people, at most 1,024 bytes.
     package var description: String?
-    /// The name of a virtual machine whose disks are cloned.
     package var fromMachine: String?
-    /// The name of an uploaded package whose disk images are imported.
     package var fromPackage: String?
-    /// The type of the virtual machines, if the disks are imported: `hvm` (the default) or `pvh`.
     package var domainType: String?
-    /// `raw` accepts any raw data in the package.
     package var format: String?
-    /// The name of the repository for the disks. If absent, they stay in the repository of their originals.
     package var repository: String?
-    /// The name of the group that shares the template (default: the only group of the caller).
     package var group: String?
+
+    package static let schema = SchemaNotes(
+        "CreateTemplate", "A new template. It needs either `fromMachine` or `fromPackage`.",
+        [
+            Field("name", .templateName, "The template's name."),
+            Field("description", .description, "A text for people, at most 1,024 bytes."),
+            Field("fromMachine", .machineName, "The name of a virtual machine whose disks are cloned."),
+            Field("fromPackage", .volumeName, "The name of an uploaded package whose disk images are imported."),
+            Field("domainType", .packageType, "The type of the virtual machines, if the disks are imported: `hvm` (the default) or `pvh`."),
+            Field("format", .words(["raw"]), "`raw` accepts any raw data in the package."),
+            Field(
+                "repository", .repositoryName,
+                "The name of the repository for the disks. If absent, they stay in the repository of their originals."),
+            Field("group", .groupName, "The name of the group that shares the template (default: the only group of the caller)."),
+        ])
 
     package init(
         name: String, description: String? = nil, fromMachine: String? = nil, fromPackage: String? = nil, domainType: String? = nil,
@@ -107,10 +113,14 @@ package struct CreateTemplateRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to change a template (`PATCH /v1/templates/{name}`).
-package struct ChangeTemplateRequest: Codable, Hashable, Sendable {
-    /// Whether all accounts may use it.
+package struct ChangeTemplateRequest: APIObject {
     package var approved: Bool
+
+    package static let schema = SchemaNotes(
+        "ChangeTemplate", "A change of a template.",
+        [
+            Field("approved", "Whether all accounts may use it.")
+        ])
 
     package init(approved: Bool) { self.approved = approved }
 }

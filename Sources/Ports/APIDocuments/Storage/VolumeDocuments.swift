@@ -1,39 +1,54 @@
-/// A disk, an ISO file or another file of the pool's storage (`GET /v1/volumes/{name}`).
-package struct VolumeDocument: Codable, Hashable, Sendable {
+import PoolModel
+
+package struct VolumeDocument: PageElement {
     package var name: String
     package var id: UInt64
-    /// `disk`, `template-disk`, `iso` or `package`.
     package var kind: String
-    /// The name of its repository.
     package var repository: String
-    /// The path under which servers open it, as in the `disk` list of a vm.cfg.
     package var path: String
-    /// 0 until the size is known.
     package var sizeMiB: Int
-    /// `making`, `ready`, `resizing`, `deleting` or `failed`.
     package var status: String
-    /// A sentence about the cause of a failure; absent if there is none.
     package var cause: String?
-    /// The task that works on it; absent if there is none.
     package var task: UInt64?
-    /// The address to which the bytes of an upload are sent; absent if no upload is expected, or if no server can receive it now.
     package var uploadTo: String?
-    /// The SHA-256 of an uploaded or downloaded file, as 64 hexadecimal digits.
     package var sha256: String?
-    /// Whether all accounts may use it.
     package var approved: Bool
-    /// The name of the account that it belongs to; absent if it belongs to none.
     package var owner: String?
-    /// The name of the group that shares it; absent if there is none.
     package var group: String?
-    /// The names of the virtual machines that have it.
     package var machines: [String]
-    /// The name of the template that has it; absent if there is none.
     package var template: String?
-    /// The content of an uploaded package; absent until a server has looked.
     package var contents: PackageContentsDocument?
-    /// The name of the virtual machine that it was made with. It is deleted with the disks of that machine.
     package var madeWith: String?
+
+    package static let listKey = "volumes"
+    package static let schema = SchemaNotes(
+        "Volume", "A disk, an ISO file or another file.",
+        [
+            Field("name", .volumeName, "The volume's name."),
+            Field("id", "The volume's number."),
+            Field("kind", .volumeKind, "The kind of the volume."),
+            Field("repository", .repositoryName, "The name of its repository."),
+            Field("path", "The path under which servers open it, as in the `disk` list of a vm.cfg."),
+            Field("sizeMiB", "The size; 0 until it is known."),
+            Field("status", .volumeStatus, "Whether the volume can be used."),
+            Field("cause", "A sentence about the cause of a failure; absent if there is none."),
+            Field("task", "The task that works on it; absent if there is none."),
+            Field(
+                "uploadTo",
+                """
+                The address to which the bytes of an upload are sent; absent if no upload is expected, or if no server can receive it now.
+                """),
+            Field("sha256", .digest, "The SHA-256 of an uploaded or downloaded file, as 64 hexadecimal digits."),
+            Field("approved", "Whether all accounts may use it."),
+            Field("owner", .accountName, "The name of the account that it belongs to; absent if it belongs to none."),
+            Field("group", .groupName, "The name of the group that shares it; absent if there is none."),
+            Field("machines", .machineName, "The names of the virtual machines that have it."),
+            Field("template", .templateName, "The name of the template that has it; absent if there is none."),
+            Field("contents", "The content of an uploaded package; absent until a server has looked."),
+            Field(
+                "madeWith", .machineName,
+                "The name of the virtual machine that it was made with. It is deleted with the disks of that machine."),
+        ])
 
     package init(
         name: String, id: UInt64, kind: String, repository: String, path: String, sizeMiB: Int, status: String, cause: String? = nil,
@@ -60,12 +75,16 @@ package struct VolumeDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The content of an uploaded disk image or OVA file.
-package struct PackageContentsDocument: Codable, Hashable, Sendable {
-    /// The disk images, in the order of the machine's disks.
+package struct PackageContentsDocument: APIObject {
     package var members: [PackageMemberDocument]
-    /// The virtual machine that an OVA file describes; absent for a single disk image.
     package var machine: PackagedMachineDocument?
+
+    package static let schema = SchemaNotes(
+        "PackageContents", "The content of an uploaded disk image or OVA file.",
+        [
+            Field("members", "The disk images, in the order of the machine's disks."),
+            Field("machine", "The virtual machine that an OVA file describes; absent for a single disk image."),
+        ])
 
     package init(members: [PackageMemberDocument], machine: PackagedMachineDocument? = nil) {
         self.members = members
@@ -73,15 +92,25 @@ package struct PackageContentsDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// One disk image within a package.
-package struct PackageMemberDocument: Codable, Hashable, Sendable {
+package struct PackageMemberDocument: APIObject {
     package var name: String
-    /// `raw`, `qcow2`, `vmdk`, `vpc` (VHD) or `vhdx`.
     package var format: String
-    /// The size of the disk that a guest sees.
     package var sizeMiB: Int
-    /// True for raw data without a known and complete partition table or file system. Its import needs `format`. Otherwise absent.
     package var unrecognised: Bool?
+
+    package static let schema = SchemaNotes(
+        "PackageMember", "A disk image in a package.",
+        [
+            Field("name", "The name within the package."),
+            Field("format", .imageFormat, "The format of the disk image. `vpc` is VHD."),
+            Field("sizeMiB", "The size of the disk that a guest sees."),
+            Field(
+                "unrecognised",
+                """
+                True for raw data without a known and complete partition table or file system. Its import needs `format`. Otherwise \
+                absent.
+                """),
+        ])
 
     package init(name: String, format: String, sizeMiB: Int) {
         self.name = name
@@ -90,13 +119,20 @@ package struct PackageMemberDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The virtual machine that an OVA file describes.
-package struct PackagedMachineDocument: Codable, Hashable, Sendable {
+package struct PackagedMachineDocument: APIObject {
     package var name: String
     package var memoryMiB: Int
     package var virtualCPUs: Int
-    /// The number of network interfaces.
     package var interfaces: Int
+
+    package static let schema = SchemaNotes(
+        "PackagedMachine", "The virtual machine that an OVA file describes.",
+        [
+            Field("name", "The name in the OVA file."),
+            Field("memoryMiB", "The memory."),
+            Field("virtualCPUs", "The number of virtual CPUs."),
+            Field("interfaces", "The number of network interfaces."),
+        ])
 
     package init(name: String, memoryMiB: Int, virtualCPUs: Int, interfaces: Int) {
         self.name = name
@@ -106,51 +142,43 @@ package struct PackagedMachineDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The volumes, ordered by name (`GET /v1/volumes`).
-package struct VolumeListDocument: PagedDocument, Hashable {
-    package var volumes: [VolumeDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(volumes: [VolumeDocument], next: String? = nil) {
-        self.volumes = volumes
-        self.next = next
-    }
-
-    package mutating func append(_ page: VolumeListDocument) {
-        volumes += page.volumes
-        next = page.next
-    }
-}
-
-/// The request to create a volume (`POST /v1/volumes`).
-///
-/// Exactly one of these gives the content: `sizeMiB` (an empty disk), `copyOf`, `url`, `upload`, `importFrom` or `restoreFrom`. With
-/// `copyOf`, `sizeMiB` can make the copy larger.
-package struct CreateVolumeRequest: Codable, Hashable, Sendable {
+package struct CreateVolumeRequest: APIObject {
     package var name: String
-    /// `disk` (the default), `iso` or `package`.
     package var kind: String?
-    /// The name of the repository. If absent, the pool takes the one with the most free space, on shared storage if possible.
     package var repository: String?
     package var sizeMiB: Int?
-    /// The name of a disk to clone.
     package var copyOf: String?
-    /// An address with `http` or `https`, from which a server fetches the file.
     package var url: String?
     package var upload: UploadRequest?
-    /// The SHA-256 that the file at `url` must have, as 64 hexadecimal digits; not checked if absent.
     package var sha256: String?
-    /// The name of an uploaded package from which a disk is imported.
     package var importFrom: String?
-    /// The name of the disk image within the package. It can be absent if the package has only one.
     package var member: String?
-    /// An entry of the bin of `repository`.
     package var restoreFrom: String?
-    /// `raw` accepts any data from `upload`, `url` or `importFrom`.
     package var format: String?
-    /// The name of the group that shares the volume (default: the only group of the caller).
     package var group: String?
+
+    package static let schema = SchemaNotes(
+        "CreateVolume",
+        "A new volume. Exactly one of `sizeMiB`, `copyOf`, `url`, `upload`, `importFrom` and `restoreFrom` gives its content.",
+        [
+            Field("name", .newVolumeName, "The volume's name."),
+            Field("kind", .newVolumeKind, "The kind of the volume; `disk` if absent."),
+            Field(
+                "repository", .repositoryName,
+                "The name of the repository. If absent, the pool takes the one with the most free space, on shared storage if possible."),
+            Field(
+                "sizeMiB", .whole(1...PoolLimits.volumeMebibytes),
+                "The size of an empty disk. With `copyOf`, it can make the copy larger."),
+            Field("copyOf", .volumeName, "The name of a disk to clone."),
+            Field("url", .url, "An address with `http` or `https`, from which a server fetches the file."),
+            Field("upload", "A file that you send afterwards."),
+            Field("sha256", .digest, "The SHA-256 that the file at `url` must have, as 64 hexadecimal digits; not checked if absent."),
+            Field("importFrom", .volumeName, "The name of an uploaded package from which a disk is imported."),
+            Field("member", .printable, "The name of the disk image within the package. It can be absent if the package has only one."),
+            Field("restoreFrom", .printable, "An entry of the bin of `repository`."),
+            Field("format", .words(["raw"]), "`raw` accepts any data from `upload`, `url` or `importFrom`."),
+            Field("group", .groupName, "The name of the group that shares the volume (default: the only group of the caller)."),
+        ])
 
     package init(
         name: String, kind: String? = nil, repository: String? = nil, sizeMiB: Int? = nil, copyOf: String? = nil, url: String? = nil,
@@ -173,12 +201,16 @@ package struct CreateVolumeRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// A file that the client sends afterwards, to the address in `Location`.
-package struct UploadRequest: Codable, Hashable, Sendable {
-    /// The length of the file.
+package struct UploadRequest: APIObject {
     package var bytes: Int64
-    /// The SHA-256 that the file must have, as 64 hexadecimal digits; not checked if absent.
     package var sha256: String?
+
+    package static let schema = SchemaNotes(
+        "FileToUpload", "The length of a file, and the SHA-256 that it must have.",
+        [
+            Field("bytes", .whole(1...PoolLimits.volumeMebibytes * 1_048_576), "The length of the file."),
+            Field("sha256", .digest, "The SHA-256 that the file must have, as 64 hexadecimal digits; not checked if absent."),
+        ])
 
     package init(bytes: Int64, sha256: String? = nil) {
         self.bytes = bytes
@@ -186,14 +218,20 @@ package struct UploadRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The request to change a volume (`PATCH /v1/volumes/{name}`). Absent values stay unchanged.
-package struct ChangeVolumeRequest: Codable, Hashable, Sendable {
-    /// The new size. A volume never shrinks.
+package struct ChangeVolumeRequest: APIObject {
     package var sizeMiB: Int?
-    /// Whether all accounts may use an ISO file or a package.
     package var approved: Bool?
     package var name: String?
     package var group: String?
+
+    package static let schema = SchemaNotes(
+        "ChangeVolume", "Changes of a volume. Absent values stay unchanged.",
+        [
+            Field("sizeMiB", .whole(1...PoolLimits.volumeMebibytes), "The new size. A volume never shrinks."),
+            Field("approved", "Whether all accounts may use an ISO file or a package."),
+            Field("name", .newVolumeName, "The new name."),
+            Field("group", .groupName, "The name of the group that shares the volume."),
+        ])
 
     package init(sizeMiB: Int? = nil, approved: Bool? = nil, name: String? = nil, group: String? = nil) {
         self.name = name
@@ -203,14 +241,18 @@ package struct ChangeVolumeRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The state of an upload (`GET /v1/uploads/{id}`). The header fields `Upload-Offset` and `Upload-Length` have the same numbers.
-package struct UploadDocument: Codable, Hashable, Sendable {
-    /// The name of the new volume.
+package struct UploadDocument: APIObject {
     package var volume: String
-    /// The number of bytes that have arrived.
     package var offset: Int64
-    /// The length of the whole file.
     package var length: Int64
+
+    package static let schema = SchemaNotes(
+        "Upload", "How much of a file has arrived.",
+        [
+            Field("volume", .volumeName, "The name of the new volume."),
+            Field("offset", "The number of bytes that have arrived."),
+            Field("length", "The length of the whole file."),
+        ])
 
     package init(volume: String, offset: Int64, length: Int64) {
         self.volume = volume

@@ -1,21 +1,30 @@
-/// An operation that continues after its request is answered (`GET /v1/tasks/{id}`).
-package struct TaskDocument: Codable, Hashable, Sendable {
+package struct TaskDocument: PageElement {
     package var id: UInt64
-    /// The operation, such as `start`.
     package var kind: String
-    /// The object of the operation, such as the name of a virtual machine.
     package var target: String
-    /// The originator, such as `operator admin`.
     package var principal: String
-    /// `waiting`, `running`, `done`, `failed` or `cancelled`.
     package var status: String
-    /// A sentence about the cause of a failure, or about what the task waits for. Absent if there is none.
     package var cause: String?
     package var startedAt: APITime
-    /// Absent until the task has ended.
     package var endedAt: APITime?
-    /// The progress that the server reported. Absent if the task has ended or if there was no report in the last seconds.
     package var progress: TaskProgressDocument?
+
+    package static let listKey = "tasks"
+    package static let schema = SchemaNotes(
+        "Task", "An operation that continues after its request is answered.",
+        [
+            Field("id", "The task's number."),
+            Field("kind", .taskKind, "The operation, such as `start`."),
+            Field("target", "The object of the operation, such as the name of a virtual machine."),
+            Field("principal", .principal, "The originator, such as `operator admin`."),
+            Field("status", .taskStatus, "Whether the task waits, runs or has ended."),
+            Field("cause", "A sentence about the cause of a failure, or about what the task waits for. Absent if there is none."),
+            Field("startedAt", "The time at which the task began."),
+            Field("endedAt", "The time at which the task ended. Absent until the task has ended."),
+            Field(
+                "progress",
+                "The progress that the server reported. Absent if the task has ended or if there was no report in the last seconds."),
+        ])
 
     package init(
         id: UInt64, kind: String, target: String, principal: String, status: String, cause: String?, startedAt: APITime,
@@ -36,14 +45,18 @@ package struct TaskDocument: Codable, Hashable, Sendable {
     package var hasEnded: Bool { ["done", "failed", "cancelled"].contains(status) }
 }
 
-/// The progress of a task. This is a live value: it is not in the log, and can be a few seconds old.
-package struct TaskProgressDocument: Codable, Hashable, Sendable {
-    /// The current phase, such as `creating domain`. Later versions may add phases.
+package struct TaskProgressDocument: APIObject {
     package var phase: String
-    /// The completed part of the phase, 0 to 1,000; absent if unknown.
     package var permille: Int?
-    /// The time at which the master received the report.
     package var asOf: APITime
+
+    package static let schema = SchemaNotes(
+        "TaskProgress", "The progress of a task in its last report.",
+        [
+            Field("phase", "The current phase, such as `creating domain`. Later versions may add phases."),
+            Field("permille", "The completed part of the phase, 0 to 1,000; absent if unknown."),
+            Field("asOf", "The time at which the master received the report."),
+        ])
 
     package init(phase: String, permille: Int?, asOf: APITime) {
         self.phase = phase
@@ -52,26 +65,14 @@ package struct TaskProgressDocument: Codable, Hashable, Sendable {
     }
 }
 
-/// The newest 1,000 tasks, oldest first (`GET /v1/tasks`).
-package struct TaskListDocument: PagedDocument, Hashable {
-    package var tasks: [TaskDocument]
-    /// The value of `after` for the following page.
-    package var next: String?
-
-    package init(tasks: [TaskDocument], next: String? = nil) {
-        self.tasks = tasks
-        self.next = next
-    }
-
-    package mutating func append(_ page: TaskListDocument) {
-        tasks += page.tasks
-        next = page.next
-    }
-}
-
-/// A new task (HTTP 202, with its path in `Location`).
-package struct TaskBegunDocument: Codable, Hashable, Sendable {
+package struct TaskBegunDocument: APIObject {
     package var task: TaskDocument
+
+    package static let schema = SchemaNotes(
+        "TaskBegun", "A new task.",
+        [
+            Field("task", "The task. `Location` has its path.")
+        ])
 
     package init(task: TaskDocument) { self.task = task }
 }

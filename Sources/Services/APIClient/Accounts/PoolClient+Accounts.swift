@@ -1,20 +1,17 @@
 package import APIDocuments
 import FoundationEssentials
-import NIOHTTP1
 import OpenSSLTransport
 import PoolModel
 
 extension PoolClient {
     /// All accounts, without their tokens.
-    package func accounts() async throws(ClientError) -> AccountListDocument { try await readAll(AccountListDocument.self, "/v1/accounts") }
+    package func accounts() async throws(ClientError) -> Page<AccountDocument> { try await readAll(API.listAccounts) }
 
-    package func account(_ name: String) async throws(ClientError) -> AccountDocument {
-        try await read(AccountDocument.self, Self.path(ofAccount: name))
-    }
+    package func account(_ name: String) async throws(ClientError) -> AccountDocument { try await call(API.showAccount, name) }
 
     /// The account of this client's token. Root on a server has none, and uses the certificate of the server.
     package func ownAccount() async throws(ClientError) -> AccountDocument {
-        guard let own = try await accounts().accounts.first(where: \.isYours) else {
+        guard let own = try await accounts().elements.first(where: \.isYours) else {
             throw .taskFailed(
                 cause: """
                     You are not logged in with an account, so ovm does not know which account you mean. Add the name of an account to the \
@@ -25,34 +22,33 @@ extension PoolClient {
     }
 
     package func createAccount(_ request: CreateAccountRequest) async throws(ClientError) -> AccountDocument {
-        try await write(AccountDocument.self, .POST, "/v1/accounts", request)
+        try await call(API.createAccount, body: request)
     }
 
     package func changeAccount(_ name: String, _ request: ChangeAccountRequest) async throws(ClientError) -> AccountDocument {
-        try await write(AccountDocument.self, .PATCH, Self.path(ofAccount: name), request)
+        try await call(API.changeAccount, name, body: request)
     }
 
     package func setPassword(of name: String, _ request: SetPasswordRequest) async throws(ClientError) -> AccountDocument {
-        try await write(AccountDocument.self, .PUT, Self.path(ofAccount: name) + "/password", request)
+        try await call(API.setPassword, name, body: request)
     }
 
     /// The tokens of an account, without their texts.
-    package func accessTokens(of name: String) async throws(ClientError) -> AccessTokenListDocument {
-        try await readAll(AccessTokenListDocument.self, Self.path(ofAccount: name) + "/tokens")
+    package func accessTokens(of name: String) async throws(ClientError) -> Page<AccessTokenDocument> {
+        try await readAll(API.listAccessTokens, name)
     }
 
     package func addToken(to name: String, _ request: AddTokenRequest) async throws(ClientError) -> AccessTokenDocument {
-        try await write(AccessTokenDocument.self, .POST, Self.path(ofAccount: name) + "/tokens", request)
+        try await call(API.addAccessToken, name, body: request)
     }
 
     package func removeToken(_ number: UInt64, of name: String) async throws(ClientError) {
-        _ = try await write(DoneDocument.self, .DELETE, Self.path(ofAccount: name) + "/tokens/\(number)")
+        _ = try await call(API.removeAccessToken, name, String(number))
     }
 
     /// Replaces all tokens of an account by one. The others become invalid.
     package func replaceToken(of name: String, with token: BearerToken) async throws(ClientError) -> AccountDocument {
-        let request = ReplaceTokenRequest(tokenDigest: token.digestText)
-        return try await write(AccountDocument.self, .PUT, Self.path(ofAccount: name) + "/token", request)
+        try await call(API.replaceToken, name, body: ReplaceTokenRequest(tokenDigest: token.digestText))
     }
 
     /// Replaces the token of this client's own account, also in its pool file.
@@ -100,9 +96,5 @@ extension PoolClient {
         }
     }
 
-    package func revokeAccount(_ name: String) async throws(ClientError) {
-        _ = try await write(DoneDocument.self, .DELETE, Self.path(ofAccount: name))
-    }
-
-    private static func path(ofAccount name: String) -> String { "/v1/accounts/\(PercentText.encode(name))" }
+    package func revokeAccount(_ name: String) async throws(ClientError) { _ = try await call(API.revokeAccount, name) }
 }

@@ -1,5 +1,4 @@
 package import APIDocuments
-import NIOHTTP1
 
 extension PoolClient {
     /// The seconds by which the pause between two questions grows if the provider finds them too frequent (RFC 8628 §3.5).
@@ -10,11 +9,9 @@ extension PoolClient {
     /// - Parameter show: shows the address and the code to the person.
     package func logInWithProvider(_ show: (DeviceLoginDocument) -> Void) async throws(ClientError) -> LoginDocument {
         // A login that nobody confirms changes nothing, so both requests can be repeated.
-        let begin = ClientRequest(.POST, "/v1/sso/device", isRepeatable: true)
-        let begun = try Self.decodeWritten(DeviceLoginDocument.self, from: try await query.send(begin))
+        let begun = try await call(API.beginDeviceLogin)
         show(begun)
-        let question = ClientRequest(
-            .POST, "/v1/sso/device/result", body: try Self.encode(DeviceResultRequest(deviceCode: begun.deviceCode)), isRepeatable: true)
+        let question = DeviceResultRequest(deviceCode: begun.deviceCode)
         let end = ContinuousClock.now.advanced(by: .seconds(begun.lifetimeSeconds))
         var pause = begun.intervalSeconds
         while ContinuousClock.now < end {
@@ -27,9 +24,9 @@ extension PoolClient {
     }
 
     /// Returns nil if the provider does not answer at the moment.
-    private func answer(to question: ClientRequest) async throws(ClientError) -> DeviceResultDocument? {
+    private func answer(to question: DeviceResultRequest) async throws(ClientError) -> DeviceResultDocument? {
         do throws(ClientError) {
-            return try Self.decodeWritten(DeviceResultDocument.self, from: try await query.send(question))
+            return try await call(API.finishDeviceLogin, body: question)
         } catch {
             if case .problem(let problem) = error, problem.kind == .providerUnavailable { return nil }
             throw error

@@ -21,14 +21,10 @@ package struct EventFilterText: Hashable, Sendable {
         self.to = to
     }
 
-    /// The URL query with its question mark; empty if there is no filter.
-    func query(since: UInt64? = nil, limit: Int? = nil, last: Int? = nil) -> String {
-        let values = [
-            ("since", since.map { String($0) }), ("limit", limit.map { String($0) }), ("last", last.map { String($0) }), ("object", object),
-            ("principal", principal), ("kind", kinds),
-            ("from", from?.description), ("to", to?.description),
+    func query(since: UInt64? = nil, limit: Int? = nil, last: Int? = nil) -> APIQuery {
+        [
+            "since": since?.description, "limit": limit?.description, "last": last?.description, "object": object, "principal": principal,
+            "kind": kinds, "from": from?.description, "to": to?.description,
         ]
-        let pairs = values.compactMap { name, value in value.map { "\(name)=\(PercentText.encode($0))" } }
-        return pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&")
     }
 }

@@ -57,7 +57,7 @@ actor EventReader {
     private func connect() async throws(ClientError) {
         var headers = [(name: "Accept", value: "text/event-stream")]
         if let since { headers.append((name: "Last-Event-ID", value: String(since))) }
-        var request = ClientRequest(.GET, "/v1/events" + filter.query(), headers: headers)
+        var request = ClientRequest(.GET, API.listEvents.path(query: filter.query()), headers: headers)
         request.onOlderState = onOlderState
         let (head, opened) = try await client.open(request)
         connection = opened

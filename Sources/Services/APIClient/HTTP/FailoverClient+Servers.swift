@@ -61,12 +61,12 @@ extension FailoverClient {
         defer { isLearning = false }
         // The server that answered has the new list in its own state. The others are tried as well, because this one may be stopping after
         // its removal.
-        let others = serversInOrder().filter { $0 != address }.map { ($0, "/v1/servers") }
-        for (candidate, path) in [(address, "/v1/servers?consistency=stale")] + others {
+        let others = serversInOrder().filter { $0 != address }.map { ($0, API.listServers.path()) }
+        for (candidate, path) in [(address, API.listServers.path(query: ["consistency": "stale"]))] + others {
             do {
                 let answer = try await attempt(ClientRequest(.GET, path), at: candidate)
                 guard answer.status == 200, let index = Self.serversIndex(of: answer), index >= newest else { continue }
-                if try take(try APIJSON.decode(ServerListDocument.self, from: answer.body), at: index) { return }
+                if try take(try APIJSON.decode(Page<ServerDocument>.self, from: answer.body), at: index) { return }
             } catch {
                 // The next answer triggers another attempt.
                 continue
@@ -74,8 +74,8 @@ extension FailoverClient {
         }
     }
 
-    private func take(_ list: ServerListDocument, at index: UInt64) throws -> Bool {
-        let present = list.servers.map { PoolFile.Server(name: $0.name, query: $0.apiAddress, key: $0.key) }
+    private func take(_ list: Page<ServerDocument>, at index: UInt64) throws -> Bool {
+        let present = list.elements.map { PoolFile.Server(name: $0.name, query: $0.apiAddress, key: $0.key) }
         guard var file = servers.file else { return false }
         file.take(present, at: index)
         guard file.mistake == nil else { return false }

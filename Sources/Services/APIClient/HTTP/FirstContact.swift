@@ -20,7 +20,7 @@ package enum FirstContact {
         do {
             let context = try TLSContext(.queryClient(pool: peer.identity.pool, serverKey: key))
             let connection = try await HTTPConnection.open(address, tls: context, limits: limits, group: group)
-            let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: "/healthz", headers: ["Host": address.description])
+            let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: API.health.path(), headers: ["Host": address.description])
             _ = try await connection.exchange(head, body: nil, limits: limits)
         } catch {
             throw wrongPort(address)

@@ -24,10 +24,10 @@ package struct MachineSelector: Hashable, Sendable {
         if tags.isEmpty, !isAll, !names.contains(where: { NamePattern($0).isWild }) { return Array(Set(names)).sorted() }
         var found: Set<String> = []
         for pattern in names.isEmpty ? ["*"] : names {
-            found.formUnion(try await client.machines(name: pattern, tag: tags.first).machines.map(\.name))
+            found.formUnion(try await client.machines(name: pattern, tag: tags.first).elements.map(\.name))
         }
         for tag in tags.dropFirst() {
-            found.formIntersection(try await client.machines(name: nil, tag: tag).machines.map(\.name))
+            found.formIntersection(try await client.machines(name: nil, tag: tag).elements.map(\.name))
         }
         return found.sorted()
     }

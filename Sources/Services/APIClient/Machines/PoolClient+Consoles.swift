@@ -6,18 +6,18 @@ import NIOHTTP1
 extension PoolClient {
     /// Opens the text console of a virtual machine, through any server that answers.
     package func openConsole(_ name: String) async throws(ClientError) -> any ConsoleStream {
-        try await query.openSocket("/v1/vms/\(PercentText.encode(name))/console", reason: reason)
+        try await query.openSocket(API.openConsole.path(name), reason: reason)
     }
 
     /// Opens the display of a virtual machine, as the byte stream of its VNC server.
     package func openDisplay(_ name: String) async throws(ClientError) -> any ConsoleStream {
-        try await query.openSocket("/v1/vms/\(PercentText.encode(name))/display", reason: reason)
+        try await query.openSocket(API.openDisplay.path(name), reason: reason)
     }
 
     /// Returns the recent output of a virtual machine's text console.
     package func consoleLog(_ name: String) async throws(ClientError) -> String {
         let headers = reason.map { [(name: APIHeader.reason, value: $0)] } ?? []
-        var request = ClientRequest(.GET, "/v1/vms/\(PercentText.encode(name))/console/log", headers: headers)
+        var request = ClientRequest(.GET, API.showConsoleLog.path(name), headers: headers)
         request.onOlderState = onOlderState
         let response = try await query.send(request)
         return String(decoding: response.body, as: UTF8.self)

@@ -1,5 +1,4 @@
 package import APIDocuments
-import NIOHTTP1
 
 /// Changes of devices. Each function returns the virtual machine, and the task if the virtual machine runs.
 extension PoolClient {
@@ -8,38 +7,32 @@ extension PoolClient {
 
     /// - Parameter disk: the disk in the syntax of the vm.cfg's `disk`.
     package func attachDisk(_ disk: String, to name: String) async throws(ClientError) -> ChangedMachine {
-        let body = try Self.encode(AttachDiskRequest(disk: disk))
-        return try await change(.keyed(.POST, Self.path(name) + "/disks", body: body, reason: reason))
+        try await change(API.attachDisk, name, body: AttachDiskRequest(disk: disk))
     }
 
     /// - Parameter force: removes the disk even if the guest still uses it.
     package func detachDisk(_ device: String, from name: String, force: Bool) async throws(ClientError) -> ChangedMachine {
-        try await change(
-            .keyed(.DELETE, Self.path(name) + "/disks/\(PercentText.encode(device))" + (force ? "?force=true" : ""), reason: reason))
+        try await change(API.detachDisk, name, device, query: ["force": force ? "true" : nil])
     }
 
     /// - Parameter path: a file or device of the virtual machine's server.
     package func insertMedium(_ path: String, into drive: String, of name: String) async throws(ClientError) -> ChangedMachine {
-        let body = try Self.encode(InsertMediumRequest(path: path))
-        return try await change(.keyed(.PUT, Self.path(name) + "/cds/\(PercentText.encode(drive))", body: body, reason: reason))
+        try await change(API.insertMedium, name, drive, body: InsertMediumRequest(path: path))
     }
 
     package func ejectMedium(from drive: String, of name: String) async throws(ClientError) -> ChangedMachine {
-        try await change(.keyed(.DELETE, Self.path(name) + "/cds/\(PercentText.encode(drive))", reason: reason))
+        try await change(API.ejectMedium, name, drive)
     }
 
     /// - Parameter interface: the interface in the syntax of the vm.cfg's `vif`.
     package func attachInterface(_ interface: String, to name: String) async throws(ClientError) -> ChangedMachine {
-        let body = try Self.encode(AttachInterfaceRequest(interface: interface))
-        return try await change(.keyed(.POST, Self.path(name) + "/interfaces", body: body, reason: reason))
+        try await change(API.attachInterface, name, body: AttachInterfaceRequest(interface: interface))
     }
 
     /// - Parameters:
     ///   - interface: the MAC address, or the position in the list of interfaces.
     ///   - force: removes the interface without asking the guest.
     package func detachInterface(_ interface: String, from name: String, force: Bool) async throws(ClientError) -> ChangedMachine {
-        try await change(
-            .keyed(.DELETE, Self.path(name) + "/interfaces/\(PercentText.encode(interface))" + (force ? "?force=true" : ""), reason: reason)
-        )
+        try await change(API.detachInterface, name, interface, query: ["force": force ? "true" : nil])
     }
 }

@@ -3,19 +3,13 @@ import NIOHTTP1
 
 extension PoolClient {
     /// The Server Pool Master.
-    package func master() async throws(ClientError) -> Answered<MasterDocument> {
-        try await read(Answered<MasterDocument>.self, "/v1/master")
-    }
+    package func master() async throws(ClientError) -> Answered<MasterDocument> { try await readWithMeta(API.showMaster) }
 
     /// The pool as a whole.
-    package func pool() async throws(ClientError) -> Answered<PoolDocument> {
-        try await read(Answered<PoolDocument>.self, "/v1/pool")
-    }
+    package func pool() async throws(ClientError) -> Answered<PoolDocument> { try await readWithMeta(API.showPool) }
 
     /// The pool-wide settings.
-    package func settings() async throws(ClientError) -> PoolSettingsDocument {
-        try await read(PoolSettingsDocument.self, "/v1/pool/settings")
-    }
+    package func settings() async throws(ClientError) -> PoolSettingsDocument { try await call(API.showSettings) }
 
     /// Changes pool-wide settings.
     ///
@@ -24,30 +18,24 @@ extension PoolClient {
     package func changeSettings(
         _ request: ChangeSettingsRequest, expected: UInt64? = nil
     ) async throws(ClientError) -> PoolSettingsDocument {
-        let body = try Self.encode(request)
-        let response = try await query.send(.keyed(.PATCH, "/v1/pool/settings", body: body, reason: reason, expected: expected))
-        return try Self.decodeWritten(PoolSettingsDocument.self, from: response)
+        try await call(API.changeSettings, body: request, expected: expected)
     }
 
     /// The organisation's certificate for the query port.
-    package func certificate() async throws(ClientError) -> WebCertificateDocument {
-        try await read(WebCertificateDocument.self, "/v1/pool/certificate")
-    }
+    package func certificate() async throws(ClientError) -> WebCertificateDocument { try await call(API.showCertificate) }
 
     /// Sets the organisation's certificate. Nil removes it.
     package func setCertificate(_ request: SetCertificateRequest?) async throws(ClientError) -> WebCertificateDocument {
-        guard let request else { return try await write(WebCertificateDocument.self, .DELETE, "/v1/pool/certificate") }
-        return try await write(WebCertificateDocument.self, .PUT, "/v1/pool/certificate", request)
+        guard let request else { return try await call(API.removeCertificate) }
+        return try await call(API.setCertificate, body: request)
     }
 
     /// The certificate of the pool's authority.
-    package func authority() async throws(ClientError) -> AuthorityDocument {
-        try await read(AuthorityDocument.self, "/v1/pool/authority")
-    }
+    package func authority() async throws(ClientError) -> AuthorityDocument { try await call(API.showAuthority) }
 
     /// Replaces the pool's authority, and waits until the new one is in use.
     package func rotateAuthority() async throws(ClientError) -> AuthorityDocument {
-        var authority = try await write(AuthorityDocument.self, .POST, "/v1/pool/authority/rotate")
+        var authority = try await call(API.rotateAuthority)
         for _ in 0..<150 where authority.isBeingReplaced {
             do { try await Task.sleep(for: .milliseconds(200)) } catch { throw .cancelled }
             authority = try await self.authority()
@@ -64,56 +52,49 @@ extension PoolClient {
 
     /// The metrics of the server that answers, in Prometheus format.
     package func metrics() async throws(ClientError) -> String {
-        String(decoding: try await query.send(ClientRequest(.GET, "/metrics")).body, as: UTF8.self)
+        String(decoding: try await query.send(ClientRequest(.GET, API.metrics.path())).body, as: UTF8.self)
     }
 
     /// The whole state of the pool at one index of its log, or now. Reads all pages.
     package func poolState(at index: UInt64?) async throws(ClientError) -> Answered<PoolStateDocument> {
-        var answered = try await read(Answered<PoolStateDocument>.self, "/v1/pool/state" + (index.map { "?at=\($0)" } ?? ""))
+        var answered = try await readWithMeta(API.showPoolState, query: ["at": index?.description])
         // The reference to the next page includes the index.
-        try await follow(&answered.document, "/v1/pool/state")
+        try await follow(&answered.document, API.showPoolState, API.showPoolState.path())
         return answered
     }
 
     /// The changes between two indexes of the log. If `last` is nil, up to now.
     package func poolDiff(from first: UInt64, to last: UInt64?) async throws(ClientError) -> Answered<PoolDiffDocument> {
-        try await read(Answered<PoolDiffDocument>.self, "/v1/pool/diff?from=\(first)" + (last.map { "&to=\($0)" } ?? ""))
+        try await readWithMeta(API.showPoolDiff, query: ["from": String(first), "to": last?.description])
     }
 
     /// All servers, by name.
-    package func servers() async throws(ClientError) -> ServerListDocument { try await readAll(ServerListDocument.self, "/v1/servers") }
+    package func servers() async throws(ClientError) -> Page<ServerDocument> { try await readAll(API.listServers) }
 
-    package func server(_ name: String) async throws(ClientError) -> ServerDocument {
-        try await read(ServerDocument.self, "/v1/servers/\(PercentText.encode(name))")
-    }
+    package func server(_ name: String) async throws(ClientError) -> ServerDocument { try await call(API.showServer, name) }
 
     /// Starts or ends the maintenance of a server.
     package func setMaintenance(_ isOn: Bool, of name: String) async throws(ClientError) -> ServerDocument {
-        try await write(ServerDocument.self, isOn ? .PUT : .DELETE, "/v1/servers/\(PercentText.encode(name))/maintenance")
+        try await call(isOn ? API.beginMaintenance : API.endMaintenance, name)
     }
 
     /// Declares that a server is off.
     ///
     /// - Parameter session: the server's last session, as its document has it.
     package func declareDead(_ name: String, session: UInt64) async throws(ClientError) -> ServerDocument {
-        try await write(
-            ServerDocument.self, .POST, "/v1/servers/\(PercentText.encode(name))/declare-dead", DeclareDeadRequest(session: session))
+        try await call(API.declareServerDead, name, body: DeclareDeadRequest(session: session))
     }
 
-    package func removeServer(_ name: String) async throws(ClientError) {
-        _ = try await write(DoneDocument.self, .DELETE, "/v1/servers/\(PercentText.encode(name))")
-    }
+    package func removeServer(_ name: String) async throws(ClientError) { _ = try await call(API.removeServer, name) }
 
     /// All join tokens, without their secrets.
-    package func tokens() async throws(ClientError) -> TokenListDocument { try await readAll(TokenListDocument.self, "/v1/tokens") }
+    package func tokens() async throws(ClientError) -> Page<TokenDocument> { try await readAll(API.listTokens) }
 
     package func createToken(_ request: CreateTokenRequest) async throws(ClientError) -> TokenCreatedDocument {
-        try await write(TokenCreatedDocument.self, .POST, "/v1/tokens", request)
+        try await call(API.createToken, body: request)
     }
 
-    package func revokeToken(_ id: UInt64) async throws(ClientError) {
-        _ = try await write(DoneDocument.self, .DELETE, "/v1/tokens/\(id)")
-    }
+    package func revokeToken(_ id: UInt64) async throws(ClientError) { _ = try await call(API.revokeToken, String(id)) }
 
     /// Events after the index `since`, oldest first. Nil starts with the oldest event that is still stored.
     ///
@@ -123,6 +104,6 @@ extension PoolClient {
     package func events(
         since: UInt64? = nil, limit: Int? = nil, last: Int? = nil, filter: EventFilterText = EventFilterText()
     ) async throws(ClientError) -> EventListDocument {
-        try await read(EventListDocument.self, "/v1/events" + filter.query(since: since, limit: limit, last: last))
+        try await call(API.listEvents, query: filter.query(since: since, limit: limit, last: last))
     }
 }

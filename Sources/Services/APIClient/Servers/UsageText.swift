@@ -42,8 +42,7 @@ extension PoolClient {
     package func usage(
         server: String? = nil, machine: String? = nil, last seconds: Int64
     ) async throws(ClientError) -> UsageDocument {
-        let names = [("server", server), ("vm", machine)].compactMap { name, value in value.map { "&\(name)=\(PercentText.encode($0))" } }
         let step = max(15, UsageText.step(of: seconds))
-        return try await read(UsageDocument.self, "/v1/usage?from=\(seconds)s&step=\(step)s" + names.joined())
+        return try await call(API.showUsage, query: ["from": "\(seconds)s", "step": "\(step)s", "server": server, "vm": machine])
     }
 }

@@ -27,7 +27,7 @@ extension PoolClient {
 
     /// Finds an ISO file by its name, or by the name of its file.
     package func image(_ text: String) async throws(ClientError) -> VolumeDocument {
-        let images = try await volumes(kind: "iso").volumes
+        let images = try await volumes(kind: "iso").elements
         for name in [text, DeviceNames.image(ofFile: text)] {
             if let found = images.first(where: { $0.name == name }) { return found }
         }

@@ -6,7 +6,7 @@ extension PoolClient {
     /// - Returns: the task that deletes the disks, and a sentence about each disk.
     package func deleteMachineWithDisks(_ name: String) async throws(ClientError) -> (done: DoneDocument, fates: [String]) {
         let paths = try await machine(name).requirements.diskPaths
-        let volumes = try await volumes(machine: name).volumes
+        let volumes = try await volumes(machine: name).elements
         let done = try await deleteMachine(name, withDisks: true)
         var fates: [String] = []
         for volume in volumes where volume.kind != "iso" || volume.madeWith == name {

@@ -1,28 +1,21 @@
 package import APIDocuments
-import NIOHTTP1
 
 extension PoolClient {
     /// All repositories, by name.
-    package func repositories() async throws(ClientError) -> RepositoryListDocument {
-        try await readAll(RepositoryListDocument.self, "/v1/repositories")
-    }
+    package func repositories() async throws(ClientError) -> Page<RepositoryDocument> { try await readAll(API.listRepositories) }
 
-    package func repository(_ name: String) async throws(ClientError) -> RepositoryDocument {
-        try await read(RepositoryDocument.self, Self.path(ofRepository: name))
-    }
+    package func repository(_ name: String) async throws(ClientError) -> RepositoryDocument { try await call(API.showRepository, name) }
 
     /// Every file of a repository, also those that the pool does not know.
-    package func files(of name: String) async throws(ClientError) -> StoredFileListDocument {
-        try await readAll(StoredFileListDocument.self, Self.path(ofRepository: name) + "/files")
-    }
+    package func files(of name: String) async throws(ClientError) -> Page<StoredFileDocument> { try await readAll(API.listFiles, name) }
 
     /// Takes over objects of a repository. Repeat this until none remain.
     package func adoptRepository(_ name: String, _ request: AdoptRepositoryRequest) async throws(ClientError) -> AdoptionDocument {
-        try await write(AdoptionDocument.self, .POST, Self.path(ofRepository: name) + "/adopt", request)
+        try await call(API.adoptRepository, name, body: request)
     }
 
     package func addRepository(_ request: CreateRepositoryRequest) async throws(ClientError) -> RepositoryDocument {
-        try await write(RepositoryDocument.self, .POST, "/v1/repositories", request)
+        try await call(API.createRepository, body: request)
     }
 
     package func renameRepository(_ name: String, to new: String) async throws(ClientError) -> RepositoryDocument {
@@ -30,27 +23,21 @@ extension PoolClient {
     }
 
     package func changeRepository(_ name: String, _ request: ChangeRepositoryRequest) async throws(ClientError) -> RepositoryDocument {
-        try await write(RepositoryDocument.self, .PATCH, Self.path(ofRepository: name), request)
+        try await call(API.changeRepository, name, body: request)
     }
 
     /// The deleted volumes of one repository, or of all that a server sees. The newest come first.
     package func bin(of name: String?) async throws(ClientError) -> BinDocument {
         var names = name.map { [$0] } ?? []
-        if name == nil { names = try await repositories().repositories.filter { $0.status == "ready" }.map(\.name) }
+        if name == nil { names = try await repositories().elements.filter { $0.status == "ready" }.map(\.name) }
         var volumes: [DeletedVolumeDocument] = []
-        for name in names { volumes += try await read(BinDocument.self, Self.path(ofRepository: name) + "/bin").volumes }
+        for name in names { volumes += try await call(API.listBin, name).volumes }
         return BinDocument(volumes: volumes.sorted { $0.deletedAt > $1.deletedAt })
     }
 
     /// - Returns: a document with the task that does it.
-    package func emptyBin(of name: String) async throws(ClientError) -> DoneDocument {
-        try await write(DoneDocument.self, .DELETE, Self.path(ofRepository: name) + "/bin")
-    }
+    package func emptyBin(of name: String) async throws(ClientError) -> DoneDocument { try await call(API.emptyBin, name) }
 
     /// Takes a repository out of the pool. Its files stay.
-    package func removeRepository(_ name: String) async throws(ClientError) -> DoneDocument {
-        try await write(DoneDocument.self, .DELETE, Self.path(ofRepository: name))
-    }
-
-    private static func path(ofRepository name: String) -> String { "/v1/repositories/\(PercentText.encode(name))" }
+    package func removeRepository(_ name: String) async throws(ClientError) -> DoneDocument { try await call(API.removeRepository, name) }
 }

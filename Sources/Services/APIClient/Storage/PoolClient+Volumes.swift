@@ -1,29 +1,24 @@
 package import APIDocuments
-import NIOHTTP1
 import PoolModel
 
 extension PoolClient {
     /// The volumes that match all filters, by name. Nil means any.
     package func volumes(
         kind: String? = nil, repository: String? = nil, machine: String? = nil
-    ) async throws(ClientError) -> VolumeListDocument {
-        let values = [("kind", kind), ("repository", repository), ("vm", machine)]
-        let query = values.compactMap { name, value in value.map { "\(name)=\(PercentText.encode($0))" } }
-        return try await readAll(VolumeListDocument.self, "/v1/volumes" + (query.isEmpty ? "" : "?" + query.joined(separator: "&")))
+    ) async throws(ClientError) -> Page<VolumeDocument> {
+        try await readAll(API.listVolumes, query: ["kind": kind, "repository": repository, "vm": machine])
     }
 
     /// The names of the disks that only this virtual machine has.
     package func ownDisks(of machine: String) async throws(ClientError) -> [String] {
-        try await volumes(kind: "disk", machine: machine).volumes.filter { $0.machines == [machine] }.map(\.name)
+        try await volumes(kind: "disk", machine: machine).elements.filter { $0.machines == [machine] }.map(\.name)
     }
 
-    package func volume(_ name: String) async throws(ClientError) -> VolumeDocument {
-        try await read(VolumeDocument.self, Self.path(ofVolume: name))
-    }
+    package func volume(_ name: String) async throws(ClientError) -> VolumeDocument { try await call(API.showVolume, name) }
 
     /// Creates a volume. Its document has the task that makes the content.
     package func createVolume(_ request: CreateVolumeRequest) async throws(ClientError) -> VolumeDocument {
-        try await write(VolumeDocument.self, .POST, "/v1/volumes", request)
+        try await call(API.createVolume, body: request)
     }
 
     /// Creates a volume for a file, or finds the one that an interrupted command has begun. So the same command continues an upload.
@@ -59,13 +54,9 @@ extension PoolClient {
     }
 
     package func changeVolume(_ name: String, _ request: ChangeVolumeRequest) async throws(ClientError) -> VolumeDocument {
-        try await write(VolumeDocument.self, .PATCH, Self.path(ofVolume: name), request)
+        try await call(API.changeVolume, name, body: request)
     }
 
     /// - Returns: a document with the task that deletes the file.
-    package func deleteVolume(_ name: String) async throws(ClientError) -> DoneDocument {
-        try await write(DoneDocument.self, .DELETE, Self.path(ofVolume: name))
-    }
-
-    private static func path(ofVolume name: String) -> String { "/v1/volumes/\(PercentText.encode(name))" }
+    package func deleteVolume(_ name: String) async throws(ClientError) -> DoneDocument { try await call(API.deleteVolume, name) }
 }

@@ -41,11 +41,12 @@ extension PoolClient {
     package func checkStorage(_ names: [String], keepsAll: Bool) async throws(ClientError) -> StorageCheckDocument {
         var document = StorageCheckDocument(repositories: [])
         for name in names {
-            let volumes = try await volumes(repository: name).volumes
-            var found = StorageCheckDocument.Repository(name, files: try await files(of: name).files, volumes: volumes, keepsAll: keepsAll)
+            let volumes = try await volumes(repository: name).elements
+            var found = StorageCheckDocument.Repository(
+                name, files: try await files(of: name).elements, volumes: volumes, keepsAll: keepsAll)
             if !found.missing.isEmpty {
                 // A volume that was deleted between the two reads is not missing.
-                let present = Set(try await self.volumes(repository: name).volumes.map(\.name))
+                let present = Set(try await self.volumes(repository: name).elements.map(\.name))
                 found.missing.removeAll { !present.contains($0) }
             }
             document.repositories.append(found)

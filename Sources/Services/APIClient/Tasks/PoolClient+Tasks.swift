@@ -1,18 +1,15 @@
 package import APIDocuments
-import NIOHTTP1
 
 extension PoolClient {
     /// The pause between two requests for a task. The server holds each request, so this only matters if it answers at once.
     private static let pause = Duration.milliseconds(20)
 
     /// The newest 1,000 tasks, the oldest first.
-    package func tasks() async throws(ClientError) -> TaskListDocument { try await readAll(TaskListDocument.self, "/v1/tasks") }
+    package func tasks() async throws(ClientError) -> Page<TaskDocument> { try await readAll(API.listTasks) }
 
-    package func task(_ id: UInt64) async throws(ClientError) -> TaskDocument { try await read(TaskDocument.self, "/v1/tasks/\(id)") }
+    package func task(_ id: UInt64) async throws(ClientError) -> TaskDocument { try await call(API.showTask, String(id)) }
 
-    package func cancelTask(_ id: UInt64) async throws(ClientError) -> TaskDocument {
-        try await write(TaskDocument.self, .DELETE, "/v1/tasks/\(id)")
-    }
+    package func cancelTask(_ id: UInt64) async throws(ClientError) -> TaskDocument { try await call(API.cancelTask, String(id)) }
 
     /// Asks for the result of a task that this client started.
     ///
@@ -35,7 +32,7 @@ extension PoolClient {
         _ id: UInt64, progress: (TaskDocument) -> Void = { _ in }
     ) async throws(ClientError) -> TaskDocument {
         while true {
-            let task = try await read(TaskDocument.self, "/v1/tasks/\(id)?wait=true")
+            let task = try await call(API.showTask, String(id), query: ["wait": "true"])
             progress(task)
             if task.hasEnded { return task }
             do {

@@ -85,7 +85,7 @@ package struct NameCompletion: Sendable {
         case .machine: return try await client.machines().names
         case .server: return try await client.servers().names
         case .task: return try await client.tasks().names
-        case .openTask: return try await client.tasks().tasks.filter { !$0.hasEnded }.flatMap(\.names)
+        case .openTask: return try await client.tasks().elements.filter { !$0.hasEnded }.flatMap(\.names)
         case .token: return try await client.tokens().names
         case .rule: return try await client.rules().names
         case .account: return try await client.accounts().names

@@ -9,6 +9,10 @@ extension Answered: NamedDocument where Document: NamedDocument {
     package var names: [String] { document.names }
 }
 
+extension Page: NamedDocument where Element: NamedDocument {
+    package var names: [String] { elements.flatMap(\.names) }
+}
+
 extension PoolDocument: NamedDocument {
     package var names: [String] { [name] }
 }
@@ -32,16 +36,8 @@ extension ServerDocument: NamedDocument {
     package var names: [String] { [name] }
 }
 
-extension ServerListDocument: NamedDocument {
-    package var names: [String] { servers.map(\.name) }
-}
-
 extension MachineDocument: NamedDocument {
     package var names: [String] { [name] }
-}
-
-extension MachineListDocument: NamedDocument {
-    package var names: [String] { machines.map(\.name) }
 }
 
 extension MachineCreatedDocument: NamedDocument {
@@ -70,40 +66,20 @@ extension RuleDocument: NamedDocument {
     package var names: [String] { [name] }
 }
 
-extension RuleListDocument: NamedDocument {
-    package var names: [String] { rules.map(\.name) }
-}
-
 extension RepositoryDocument: NamedDocument {
     package var names: [String] { [name] }
-}
-
-extension RepositoryListDocument: NamedDocument {
-    package var names: [String] { repositories.map(\.name) }
 }
 
 extension VolumeDocument: NamedDocument {
     package var names: [String] { [name] }
 }
 
-extension VolumeListDocument: NamedDocument {
-    package var names: [String] { volumes.map(\.name) }
-}
-
 extension TemplateDocument: NamedDocument {
     package var names: [String] { [name] }
 }
 
-extension TemplateListDocument: NamedDocument {
-    package var names: [String] { templates.map(\.name) }
-}
-
 extension TaskDocument: NamedDocument {
     package var names: [String] { [String(id)] }
-}
-
-extension TaskListDocument: NamedDocument {
-    package var names: [String] { tasks.flatMap(\.names) }
 }
 
 extension TokenCreatedDocument: NamedDocument {
@@ -115,24 +91,12 @@ extension AccountDocument: NamedDocument {
     package var names: [String] { [name] }
 }
 
-extension AccountListDocument: NamedDocument {
-    package var names: [String] { accounts.map(\.name) }
-}
-
 extension AccessTokenDocument: NamedDocument {
     package var names: [String] { [String(number)] }
 }
 
-extension AccessTokenListDocument: NamedDocument {
-    package var names: [String] { tokens.flatMap(\.names) }
-}
-
 extension GroupDocument: NamedDocument {
     package var names: [String] { [name] }
-}
-
-extension GroupListDocument: NamedDocument {
-    package var names: [String] { groups.map(\.name) }
 }
 
 /// An account with its new token. This document is made here, and is the only one with the token.
@@ -163,8 +127,8 @@ package struct NewTokenDocument: NamedDocument, Hashable {
     package var names: [String] { [String(number)] }
 }
 
-extension TokenListDocument: NamedDocument {
-    package var names: [String] { tokens.map { String($0.id) } }
+extension TokenDocument: NamedDocument {
+    package var names: [String] { [String(id)] }
 }
 
 extension EventDocument: NamedDocument {

@@ -62,7 +62,7 @@ actor PasswordDesk {
             count += 1
             return true
         }
-        guard isAdmitted else { throw PoolAPI.tooMany("This server is busy checking other passwords.", wait: .seconds(2)) }
+        guard isAdmitted else { throw .tooMany("This server is busy checking other passwords.", wait: .seconds(2)) }
         defer { waiting.withLockedValue { $0 -= 1 } }
         return await compute(Self.bytes(of: password), salt, cost)
     }

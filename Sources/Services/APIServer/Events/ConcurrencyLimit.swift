@@ -65,24 +65,3 @@ actor ConcurrencyLimit {
 
     func leave(_ ticket: Ticket) { taken.remove(ticket) }
 }
-
-extension PoolAPI {
-    /// Reserves a seat for a caller.
-    ///
-    /// - Parameter occupants: the things that need these seats, such as "open event streams".
-    func keepPermit(
-        among permits: ConcurrencyLimit, for caller: Caller, _ occupants: String,
-        remedy: String = "Close one of them, use another server, or try again later."
-    ) async throws(APIRefusal) -> ConcurrencyLimit.Ticket {
-        let cause: String
-        switch await permits.keep(for: caller.payer, hasShare: caller.hasShares, at: clock.now().monotonic) {
-        case .kept(let ticket): return ticket
-        case .tooManyOfYours: cause = "You have reached your limit of \(permits.mostOfPrincipal) \(occupants) on this server."
-        case .shareUsed: cause = "You have used your share of the \(permits.most) \(occupants) on this server."
-        case .full: cause = "This server has reached its limit of \(permits.most) \(occupants)."
-        }
-        var refusal = APIRefusal(.tooMany, cause: cause, remedy: remedy)
-        refusal.retryAfterSeconds = APILimits.eventStreamRetrySeconds
-        throw refusal
-    }
-}

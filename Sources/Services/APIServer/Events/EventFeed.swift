@@ -60,16 +60,16 @@ struct EventFeed: Sendable {
 
     /// Wakes the feed after entries were applied, and regularly to check that the client is still connected. Ends with the agent.
     private func ring(_ alarm: AsyncStream<Wake>.Continuation) async {
-        await service.ring(
+        await service.pool.ring(
             applied: { alarm.yield(.applied) }, pulse: { alarm.yield(.pulse) },
-            every: { min(APILimits.eventStreamPulse, await service.remainingLife(of: request) ?? APILimits.eventStreamPulse) })
+            every: { min(APILimits.eventStreamPulse, await service.callers.remainingLife(of: request) ?? APILimits.eventStreamPulse) })
         alarm.finish()
     }
 
     /// The events after an index. Returns nil if the stream must end, because the rights of the caller have changed or events are missing.
     private func news(after index: LogIndex) async -> EventListDocument? {
         do {
-            return try await service.lookAgain(request) { state, _ throws(APIRefusal) in
+            return try await service.reads.lookAgain(request) { state, _ throws(APIRefusal) in
                 try EventListDocument(state, after: index, filter)
             }
         } catch {

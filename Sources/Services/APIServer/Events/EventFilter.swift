@@ -27,9 +27,6 @@ struct EventFilter: Sendable {
         }
     }
 
-    /// The query parameters of a filter.
-    static let names = ["object", "principal", "kind", "from", "to"]
-
     /// - Throws: a refusal of the first invalid value.
     init(_ request: APIRequest) throws(APIRefusal) {
         object = try Self.kindAndName("object", Self.objectKinds, like: "vm/web01", in: request)

@@ -1,4 +1,5 @@
 package import AgentPorts
+import APIDocuments
 package import Logging
 import NIOCore
 import NIOPosix

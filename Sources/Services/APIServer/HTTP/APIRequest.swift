@@ -56,6 +56,8 @@ package struct APIRequest: Sendable {
     var subject: APISubject?
     /// The caller with the objects that it sees, after the authentication.
     var reader: PoolAccess.Reader?
+    /// The bytes of the body, after the route has read them as a document.
+    var content: [UInt8] = []
     let commits = CommitRecord()
     private var collectBody: BodyCollector
     private let passBody: BodyPassing?

@@ -74,8 +74,8 @@ extension PoolState {
     }
 
     private func caller(_ account: Account, _ token: AccountToken?, at now: PoolTime) throws(APIRefusal) -> Caller {
-        guard !account.isLocked else { throw PoolAPI.locked(account.name) }
-        guard !account.hasExpired(at: max(poolTime, now)) else { throw PoolAPI.expired(account.name) }
+        guard !account.isLocked else { throw SessionHandlers.locked(account.name) }
+        guard !account.hasExpired(at: max(poolTime, now)) else { throw SessionHandlers.expired(account.name) }
         return .operator(name: account.name, account: account.id, token: token?.number, role: account.role(with: token))
     }
 }

@@ -122,27 +122,3 @@ extension Caller {
         }
     }
 }
-
-extension PoolAPI {
-    /// Counts a request of a known caller.
-    func admit(_ caller: Caller) throws(APIRefusal) {
-        guard let wait = rateLimiter.request(of: caller.payer, at: clock.now().monotonic) else { return }
-        throw Self.tooMany("You are sending more than \(rateLimiter.requestsPerSecond) requests per second.", wait: wait)
-    }
-
-    /// Counts a request of an unknown caller. Checking such a caller costs the master a message.
-    ///
-    /// - Parameter attempts: the number of attempts that the request counts as.
-    func admitStranger(_ request: APIRequest, costing attempts: Int = 1) throws(APIRefusal) {
-        guard let wait = rateLimiter.attempt(from: request.address, costing: attempts, at: clock.now().monotonic) else { return }
-        throw Self.tooMany("Too many requests without valid credentials came from \(request.address).", wait: wait)
-    }
-
-    /// - Parameter wait: the time until the next request is allowed.
-    static func tooMany(_ cause: String, wait: Duration) -> APIRefusal {
-        let seconds = Int((wait.wholeNanoseconds + 999_999_999) / 1_000_000_000)
-        var refusal = APIRefusal(.tooMany, cause: cause, remedy: "Wait \(seconds) s, then try again.")
-        refusal.retryAfterSeconds = max(1, seconds)
-        return refusal
-    }
-}

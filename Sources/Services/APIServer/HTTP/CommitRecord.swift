@@ -17,6 +17,6 @@ final class CommitRecord: Sendable {
             partial.problem.detail = "A part of the request was carried out. \(refusal.problem.detail)"
             return partial
         }
-        return PoolAPI.outcomeUnknown("The pool has stored a change, but this server could not finish the request.")
+        return APIRefusal.outcomeUnknown("The pool has stored a change, but this server could not finish the request.")
     }
 }

@@ -1,3 +1,4 @@
+import APIDocuments
 import NIOCore
 import OpenSSLTransport
 

@@ -1,3 +1,4 @@
+import APIDocuments
 import PoolModel
 
 /// The connections of clients. Unknown callers can have only some of the seats, so that they cannot lock out known callers.

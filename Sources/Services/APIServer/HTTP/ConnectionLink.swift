@@ -1,3 +1,4 @@
+import APIDocuments
 import NIOCore
 
 /// The access of a request's task to its connection. Each call changes to the connection's event loop.

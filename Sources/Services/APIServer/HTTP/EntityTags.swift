@@ -82,20 +82,22 @@ enum APISubject: Hashable, Sendable {
 
     /// Returns a function that finds the object in the parameters of a path. The function returns nil for lists, and for objects without a
     /// version.
-    static func maker(for pattern: String) -> (@Sendable (NamedTexts) -> APISubject?) {
-        if pattern.hasPrefix("/v1/vms/{name}/console") || ["/v1/vms/{name}/display", "/v1/vms/{name}/clone"].contains(pattern) {
+    static func maker(for operation: APIOperation) -> (@Sendable (NamedTexts) -> APISubject?) {
+        let unversioned = [API.openConsole.operation, API.showConsoleLog.operation, API.openDisplay.operation, API.cloneMachine.operation]
+        let pattern = operation.pattern
+        return if unversioned.contains(where: { $0.pattern == pattern }) {
             { _ in nil }
-        } else if pattern.hasPrefix("/v1/vms/{name}") {
+        } else if pattern.hasPrefix(API.showMachine.operation.pattern) {
             { $0["name"].map { .machine($0) } }
-        } else if pattern.hasPrefix("/v1/servers/{name}") {
+        } else if pattern.hasPrefix(API.showServer.operation.pattern) {
             { $0["name"].map { .server($0) } }
-        } else if pattern.hasPrefix("/v1/tasks/{id}") {
+        } else if pattern.hasPrefix(API.showTask.operation.pattern) {
             { $0["id"].map { .task($0) } }
-        } else if pattern.hasPrefix("/v1/rules/{name}") {
+        } else if pattern.hasPrefix(API.showRule.operation.pattern) {
             { $0["name"].map { .rule($0) } }
-        } else if pattern == "/v1/pool/settings" {
+        } else if pattern == API.showSettings.operation.pattern {
             { _ in .settings }
-        } else if pattern == "/v1/pool" {
+        } else if pattern == API.showPool.operation.pattern {
             { _ in .pool }
         } else {
             { _ in nil }
@@ -118,34 +120,7 @@ extension PoolView {
     }
 }
 
-extension PoolAPI {
-    /// Returns the version that a write expects, from `If-Match`; nil if any version is accepted.
-    ///
-    /// The version is compared when the command is applied. Only then can no other change come in between.
-    func expectedVersion(_ request: APIRequest) async throws(APIRefusal) -> LogIndex? {
-        guard let text = request.headers["if-match"] else { return nil }
-        guard let subject = request.subject else {
-            throw APIRefusal(
-                .badRequest, cause: "\(request.method) \(APIRefusal.shown(request.path)) does not support If-Match.",
-                remedy: "Omit If-Match.")
-        }
-        guard let tags = EntityTags(text) else {
-            throw APIRefusal(
-                .badRequest, cause: "The If-Match header is not valid.",
-                remedy: "Use * or the ETag of an earlier answer, including its double quotes.")
-        }
-        guard case .these(let known) = tags else { return nil }
-        let versions = known.compactMap { EntityTags.version(in: $0) }
-        guard let first = versions.first else {
-            throw APIRefusal(
-                .preconditionFailed, cause: "The If-Match header does not contain a valid ETag.",
-                remedy: "Read the object again, and send its ETag.")
-        }
-        guard versions.count > 1 else { return first }
-        let present = try await look(request, .linearizable) { state, _ throws(APIRefusal) in state.version(of: subject) }.document
-        return versions.first { $0 == present } ?? first
-    }
-
+extension EntityTags {
     /// Returns 304 if the client already has the current version; otherwise nil.
     static func unchanged(_ reply: APIReply, for request: APIRequest) throws(APIRefusal) -> APIReply? {
         guard ["GET", "HEAD"].contains(request.method), let text = request.headers["if-none-match"] else { return nil }

@@ -1,3 +1,4 @@
+import APIDocuments
 import NIOCore
 
 /// The body of one request, between the connection and its reader. It belongs to the connection's event loop.

@@ -7,7 +7,7 @@ extension PercentText {
         for pair in text.split(separator: "&") {
             let halves = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = decode(halves[0]), let value = decode(halves.count == 2 ? halves[1] : "") else {
-                throw APIRefusal.badValue("query", String(pair), expected: "percent-encoded UTF-8 without control characters")
+                throw .badValue("query", String(pair), expected: "percent-encoded UTF-8 without control characters")
             }
             guard values.updateValue(value, forKey: name) == nil else {
                 throw APIRefusal(

@@ -2,18 +2,18 @@ import APIDocuments
 import PoolModel
 import PoolStateMachine
 
-/// An operation of the query port. It is an object, so that a request can carry it around without copying it.
+/// An endpoint with its handler. It is an object, so that a request can carry it around without copying it.
 final class Route: Sendable {
+    let declaration: APIOperation
     /// The method in capital letters.
     let method: String
     /// The path, as in the OpenAPI document. `{name}` stands for one segment, and a final `{key...}` for the rest of the path.
     let pattern: String
     /// The identifier of the operation in the OpenAPI document.
     let operation: String
-    let access: Access
+    let access: APIOperation.Access
     /// The valid query parameters. Any other name is refused, because it would be ignored.
     let query: [String]
-
     /// The only media type that the body may have. Web pages of other origins must not be able to send it.
     let mediaType: String
     let handler: Handler
@@ -32,29 +32,49 @@ final class Route: Sendable {
 
     typealias Handler = @Sendable (PoolAPI, APIRequest) async throws(APIRefusal) -> APIReply
 
-    /// The callers that may use the route. Their right to write is checked when a command is applied, not here.
-    enum Access: Hashable, Sendable {
-        /// Everyone. The credential is not checked.
-        case everyone
-        /// An account that may read the pool, or a server of the pool.
-        case known
-        /// The same callers, and accounts with the role monitor.
-        case monitors
+    /// Creates the route of an endpoint that has no body and answers with a document.
+    convenience init<Resource: Handlers, Response: SendableMetatype>(
+        _ endpoint: Endpoint<NoBody, Response>,
+        _ handle: @escaping @Sendable (Resource) -> (APIRequest) async throws(APIRefusal) -> Reply<Response>
+    ) {
+        self.init(endpoint.operation) { api, request throws(APIRefusal) in try await handle(Resource(api: api))(request).plain }
     }
 
-    init(
-        _ method: String, _ pattern: String, _ operation: String, access: Access = .known, query: [String] = [],
-        mediaType: String = json, handler: @escaping Handler
+    /// Creates the route of an endpoint with a JSON body. The handler gets the decoded document.
+    convenience init<Resource: Handlers, Request: Codable & SendableMetatype, Response: SendableMetatype>(
+        _ endpoint: Endpoint<Request, Response>,
+        _ handle: @escaping @Sendable (Resource) -> (APIRequest, Request) async throws(APIRefusal) -> Reply<Response>
     ) {
-        self.method = method
-        self.pattern = pattern
-        self.operation = operation
-        self.access = access
-        self.query = query
+        let operation = endpoint.operation
+        let (isOpen, isOptional, limit) = (operation.access == .everyone, operation.isBodyOptional, operation.bodyBytes)
+        self.init(operation) { api, request throws(APIRefusal) in
+            // A stranger is counted first, because reading the body costs more.
+            if isOpen { try api.callers.admitStranger(request) }
+            var request = request
+            request.content = try await request.body(atMost: limit)
+            let json = request.content.isEmpty && isOptional ? Array("{}".utf8) : request.content
+            return try await handle(Resource(api: api))(request, try RequestDocumentReading.read(Request.self, from: json)).plain
+        }
+    }
 
-        self.mediaType = mediaType
+    /// Creates the route of an endpoint that answers without a document. The handler reads the body itself, if there is one.
+    convenience init<Resource: Handlers, Request>(
+        _ endpoint: Endpoint<Request, NoDocument>,
+        _ handle: @escaping @Sendable (Resource) -> (APIRequest) async throws(APIRefusal) -> APIReply
+    ) {
+        self.init(endpoint.operation) { api, request throws(APIRefusal) in try await handle(Resource(api: api))(request) }
+    }
+
+    private init(_ declaration: APIOperation, handler: @escaping Handler) {
+        self.declaration = declaration
+        method = declaration.method
+        pattern = declaration.pattern
+        operation = declaration.identifier
+        access = declaration.access
+        query = declaration.query.map(\.name)
+        mediaType = declaration.bodyMediaType
         self.handler = handler
-        subject = APISubject.maker(for: pattern)
+        subject = APISubject.maker(for: declaration)
         parts = pattern.split(separator: "/").map { part in
             if part.hasPrefix("{"), part.hasSuffix("...}") { return .rest(String(part.dropFirst().dropLast(4))) }
             if part.hasPrefix("{"), part.hasSuffix("}") { return .segment(String(part.dropFirst().dropLast())) }

@@ -1,4 +1,5 @@
 import AgentCore
+import APIDocuments
 import PoolModel
 import Synchronization
 

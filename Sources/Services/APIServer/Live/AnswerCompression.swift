@@ -1,3 +1,4 @@
+import APIDocuments
 import CZlib
 
 /// Compresses long answers for clients that accept gzip. A list of 1,000 virtual machines becomes 14 times shorter.

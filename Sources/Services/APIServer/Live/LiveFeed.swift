@@ -117,7 +117,7 @@ struct LiveFeed: Sendable {
     private func look(_ mirror: LiveMirror, _ duty: LiveMirror.Duty?) async -> LiveHead? {
         do throws(APIRefusal) {
             // A copy of the state makes the next write slower, so only the stream with the duty takes one.
-            let (head, master, voters, state) = try await service.lookAgain(request) { state, context throws(APIRefusal) in
+            let (head, master, voters, state) = try await service.reads.lookAgain(request) { state, context throws(APIRefusal) in
                 let master = context.mastership.master
                 return (
                     LiveHead(master: master.flatMap(state.nameOfServer), age: context.age), master, context.voters,
@@ -126,7 +126,7 @@ struct LiveFeed: Sendable {
             }
             guard let duty, let state else { return head }
             // Only the master knows the progress.
-            let progress = duty.needsProgress && master != nil ? await service.progressDocuments() : nil
+            let progress = duty.needsProgress && master != nil ? await TaskHandlers(api: service).progressDocuments() : nil
             await mirror.update(to: state, master: master, voters: voters, isReview: duty.isReview, progress: progress)
             return head
         } catch {
@@ -137,19 +137,19 @@ struct LiveFeed: Sendable {
     /// Wakes the feed after entries were applied, and regularly: the loss of the master, the age of the state and the progress of tasks are
     /// in no log entry. Ends with the agent.
     private func ring(_ alarm: AsyncStream<Wake>.Continuation) async {
-        await service.ring(applied: { alarm.yield(.applied) }, pulse: { alarm.yield(.pulse) }, every: { APILimits.watchBeat })
+        await service.pool.ring(applied: { alarm.yield(.applied) }, pulse: { alarm.yield(.pulse) }, every: { APILimits.watchBeat })
         alarm.finish()
     }
 }
 
-extension PoolAPI {
+extension PoolAccess {
     /// Calls `applied` after log entries were applied, and `pulse` after each pause. Ends with the agent.
     func ring(
         applied: @escaping @Sendable () -> Void, pulse: @escaping @Sendable () -> Void,
         every pause: @escaping @Sendable () async -> Duration
     ) async {
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { [pool] in for await _ in pool.appliedIndexes() { applied() } }
+            group.addTask { for await _ in self.appliedIndexes() { applied() } }
             group.addTask {
                 while !Task.isCancelled {
                     do { try await Task.sleep(for: await pause()) } catch { return }

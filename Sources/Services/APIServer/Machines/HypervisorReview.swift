@@ -46,12 +46,12 @@ package struct HypervisorReview: Sendable {
 
 }
 
-extension PoolAPI {
+extension HypervisorReview {
     /// Creates the complete document of a machine for the caller of a request, with its vm.cfg, its devices and the warnings.
     func completeDocument(of machine: VirtualMachine, _ state: PoolView, for request: APIRequest) -> MachineDocument {
         var document = MachineDocument(machine, state, isComplete: true)
-        document.configuration = Self.presentText(of: machine)
-        document.configurationVersion = Self.configurationVersion(of: machine)
+        document.configuration = ConfigurationEdit.presentText(of: machine)
+        document.configurationVersion = ConfigurationEdit.configurationVersion(of: machine)
         if !request.usable.sees(machine) { document.hidePasswords() }
         document.interfaces = machine.requirements.interfaces.compactMap { MachineInterfaceDocument($0) }
         let warnings: [ConfigurationWarning]
@@ -59,7 +59,7 @@ extension PoolAPI {
             let configuration = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg")
             document.disks = configuration.settings.disks.map { MachineDiskDocument($0) }
             document.asksForDisplay = configuration.settings.asksForDisplay
-            warnings = review.warnings(for: configuration, of: machine, state)
+            warnings = self.warnings(for: configuration, of: machine, state)
         } catch {
             // A newer agent accepted this text, but this agent cannot read it.
             warnings = [ConfigurationWarning(line: error.line, column: error.column, message: error.message)]

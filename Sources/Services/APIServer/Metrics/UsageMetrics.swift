@@ -1,5 +1,6 @@
 import AgentCore
 import AgentPorts
+import APIDocuments
 import PoolModel
 import PoolStateMachine
 

@@ -21,40 +21,38 @@ enum OpenAPIDocument {
         or the new connection. A closed connection gets no answer.
         """
 
-    private static var json: OpenAPIValue {
-        .object([
-            ("openapi", .text("3.1.0")),
-            (
-                "info",
-                .object([
-                    ("title", .text("ovm master query port")), ("version", .text("1")),
-                    ("description", .text(description)),
-                ])
-            ),
-            ("security", .list([.object([("bearer", .list([]))]), .object([("certificate", .list([]))])])),
-            ("paths", .object(paths)),
-            (
-                "components",
-                .object([
-                    ("schemas", .object(objects.map { ($0.name, $0.json(isRequest: bodies.contains($0.name))) })),
-                    (
-                        "securitySchemes",
-                        .object([
-                            ("bearer", .object([("type", .text("http")), ("scheme", .text("bearer"))])),
-                            ("certificate", .object([("type", .text("mutualTLS"))])),
-                        ])
-                    ),
-                ])
-            ),
-        ])
-    }
+    static let operations = PoolAPI.routes.map(\.declaration)
 
-    /// The names of the objects that clients send.
-    private static let bodies = Set(operations.compactMap(\.body))
-
-    private static var paths: [(String, OpenAPIValue)] {
-        Dictionary(grouping: operations, by: \.path).sorted { $0.key < $1.key }.map { path, operations in
-            (path, .object(operations.map { ($0.method.lowercased(), $0.json) }))
+    /// All objects that the operations use, by name.
+    static let objects: [String: OpenAPIObject] = {
+        // Each operation can answer with a problem. A join with `dryRun` has another answer than it declares.
+        var pending: [any APIObject.Type] = [ProblemDocument.self, JoinCheckedDocument.self]
+        pending += operations.flatMap { [$0.request, $0.response] }.compactMap { $0 as? any APIObject.Type }
+        var types: [String: any APIObject.Type] = [:]
+        var objects: [String: OpenAPIObject] = [:]
+        while let type = pending.popLast() {
+            let name = type.schema.name
+            if let known = types.updateValue(type, forKey: name) {
+                precondition(known == type, "the types \(known) and \(type) have the same name in the OpenAPI document")
+                continue
+            }
+            let object = OpenAPIObject(type)
+            objects[name] = object
+            pending += object.properties.compactMap(\.schema.reference)
         }
+        return objects
+    }()
+
+    private static var json: JSONValue {
+        let bodies = Set(operations.compactMap { ($0.request as? any APIObject.Type)?.schema.name })
+        let schemas = objects.mapValues { $0.json(isRequest: bodies.contains($0.notes.name)) }
+        var paths: [String: [String: JSONValue]] = [:]
+        for operation in operations { paths[operation.path, default: [:]][operation.method.lowercased()] = operation.json }
+        let security: JSONValue = ["bearer": ["type": "http", "scheme": "bearer"], "certificate": ["type": "mutualTLS"]]
+        return [
+            "openapi": "3.1.0", "info": ["title": "ovm master query port", "version": "1", "description": .text(description)],
+            "security": [["bearer": []], ["certificate": []]], "paths": .object(paths.mapValues(JSONValue.object)),
+            "components": ["schemas": .object(schemas), "securitySchemes": security],
+        ]
     }
 }

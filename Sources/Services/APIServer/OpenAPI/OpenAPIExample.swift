@@ -2,38 +2,47 @@ import APIDocuments
 
 /// The examples of the OpenAPI document. They are composed from one example for each property.
 enum OpenAPIExample {
-    static func value(of object: OpenAPIObject) -> OpenAPIValue {
-        let usual = object.properties.filter { $0.isRequired || !unusual.contains("\(object.name).\($0.name)") }
-        return .object(usual.map { ($0.name, value(of: $0.schema, called: "\(object.name).\($0.name)")) })
+    static func members(of object: OpenAPIObject) -> [String: JSONValue] {
+        var members: [String: JSONValue] = [:]
+        for property in object.properties {
+            let path = "\(object.notes.name).\(property.name)"
+            guard property.isRequired || property.name != "next" && !unusual.contains(path) else { continue }
+            members[property.name] = value(of: property.schema, called: path)
+        }
+        return members
+    }
+
+    private static func members(of type: any APIObject.Type) -> [String: JSONValue] {
+        OpenAPIDocument.objects[type.schema.name].map { members(of: $0) } ?? [:]
     }
 
     /// The example of a whole answer: the document and the state that it reflects.
-    static func answer(of name: String) -> OpenAPIValue {
-        guard case .object(let members) = value(of: .named(name), called: "") else { return .object([]) }
-        return .object(members + [("meta", value(of: .named("Meta"), called: ""))])
+    static func answer(of type: any APIObject.Type) -> JSONValue {
+        .object(members(of: type).merging(["meta": .object(members(of: ResponseMeta.self))]) { $1 })
     }
 
     /// - Parameter path: `Object.property`. An example is found by this path, or by the property's name alone.
-    static func value(of schema: OpenAPISchema, called path: String) -> OpenAPIValue {
+    static func value(of schema: OpenAPISchema, called path: String) -> JSONValue {
         let property = String(path.drop { $0 != "." }.dropFirst())
         switch schema {
-        case .text: return .text(words[path] ?? words[property] ?? property)
+        case .any, .text: return .text(words[path] ?? words[property] ?? property)
         case .form(let form): return .text(form.example)
-        case .time: return .text("2011-06-30T08:05:09.120Z")
-        case .integer: return .number(numbers[path] ?? numbers[property] ?? 1)
-        case .whole(let range): return .number(min(max(numbers[path] ?? numbers[property] ?? 1, range.lowerBound), range.upperBound))
-        case .oneOf(let allowed): return .number(numbers[property] ?? allowed.first ?? 1)
+        case .time: return "2011-06-30T08:05:09.120Z"
+        case .integer, .number: return JSONValue(numbers[path] ?? numbers[property] ?? 1)
+        case .whole(let range): return JSONValue(min(max(numbers[path] ?? numbers[property] ?? 1, range.lowerBound), range.upperBound))
+        case .oneOf(let allowed): return JSONValue(numbers[property] ?? allowed.first ?? 1)
         case .boolean: return .boolean(!["inMaintenance", "force", "locked"].contains(property))
-        case .list(let element), .items(let element, _): return .list([value(of: element, called: path)])
-        case .counts(let names): return .object([(names.example, .number(2))])
-        case .named(let name):
-            return OpenAPIDocument.objects.first { $0.name == name }.map { value(of: $0) } ?? .object([])
+        case .nullable(let inner): return value(of: inner, called: path)
+        case .list(let element, _): return [value(of: element, called: path)]
+        case .map(keys: .form(let keys), let values): return [keys.example: value(of: values, called: path)]
+        case .map: return [:]
+        case .named(let type): return .object(members(of: type))
         }
     }
 
     /// The members that exist only in rare cases and would contradict the other members of an example.
     private static let unusual: Set = [
-        "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
+        "Usage.missing", "Machine.cause", "Machine.task", "Machine.unmanagedDomains", "Machine.warnings", "Machine.savedState",
         "Machine.suspendsTo", "Machine.migration", "Machine.leftoversOn", "Machine.blockedReason", "MigrationCheck.blockedReason",
         "Server.overcommittedMiB",
         "Server.blockedReason", "Server.failedChecks", "Pool.blockedReasons", "Explanation.blockedReason", "Explanation.remedy",
@@ -41,22 +50,22 @@ enum OpenAPIExample {
         "Server.unmanagedDomains", "Server.processorGaps", "ServerFacts.slowWriteMilliseconds", "StorageRoot.identity",
         "PlacedMachine.blockedReason",
         "ServerExplanation.refusal", "ServerExplanation.brokenRules", "Token.usedBy", "Task.cause", "PoolState.firstIndex",
-        "ServerList.next", "MachineList.next", "TagList.next", "RuleList.next", "TokenList.next", "AccountList.next", "Account.expiresAt",
+        "Account.expiresAt",
         "Account.ssoSubject",
         "ChangeAccount.ssoSubject",
-        "TaskList.next", "Problem.refusal",
+        "Problem.refusal",
         "Problem.line", "Problem.column", "Problem.firstIndex", "Problem.servers", "StopMachine.force", "CreateRule.machines",
         "Explain.memoryMiB", "Explain.virtualCPUs", "ChangeRule.removeMachines", "ChangeRule.removeTags", "ChangeMachine.removeRules",
         "ChangeMachine.force", "ChangeMachine.configuration", "ChangeMachine.configurationVersion",
         "ChangeSettings.disallowDiskPaths", "ChangeSettings.correctTime",
-        "PoolState.next", "Task.progress", "AccessTokenList.next", "GroupList.next", "CreateMachine.group",
+        "Task.progress", "CreateMachine.group",
         "ChangeAccount.isLocked", "ChangeAccount.isPermanent", "ChangeAccount.removeGroups",
         "Done.task", "MachineCreated.task", "CreateMachine.memoryMiB", "CreateMachine.virtualCPUs", "CreateMachine.template",
         "CreateMachine.repository", "CreateMachine.disks", "CreateMachine.cd", "CreateMachine.networks", "CreateMachine.firstBoot",
-        "CreateMachine.start", "Repository.task", "RepositoryList.next", "CreateRepository.thinPool", "FileList.next", "Volume.cause",
-        "Volume.task", "Volume.uploadTo", "Volume.template", "Volume.contents", "Volume.sha256", "VolumeList.next", "CreateVolume.copyOf",
+        "CreateMachine.start", "Repository.task", "CreateRepository.thinPool", "Volume.cause",
+        "Volume.task", "Volume.uploadTo", "Volume.template", "Volume.contents", "Volume.sha256", "CreateVolume.copyOf",
         "CreateVolume.url", "CreateVolume.sha256", "CreateVolume.upload", "CreateVolume.importFrom", "CreateVolume.member",
-        "CreateVolume.group", "Template.cause", "Template.task", "TemplateList.next", "CreateTemplate.fromPackage",
+        "CreateVolume.group", "Template.cause", "Template.task", "CreateTemplate.fromPackage",
         "CreateTemplate.domainType", "CreateTemplate.group", "NewDisk.volume", "CloneMachine.group",
         "BeginBrowserSession.token", "CreateRepository.takeOver", "File.expectedMiB", "File.format", "AdoptRepository.file",
         "PackageMember.unrecognised",
@@ -64,18 +73,13 @@ enum OpenAPIExample {
     ]
 
     /// The examples of answers that are not documents of the pool, by operation.
-    static let texts: [String: OpenAPIValue] = [
-        "showConsoleLog": .text("Debian GNU/Linux 12 web01 hvc0\r\n\r\nweb01 login: "), "health": .text("ok\n"),
-        "readiness": .text("ready\n"), "watchPool": OpenAPIDocument.liveExample,
-        "showUsage": OpenAPIDocument.usageExample,
-        "description": .object([("openapi", .text("3.1.0")), ("paths", .object([]))]),
-        "metrics": .text(
-            "# HELP ovm_api_connections Connections of clients\n# TYPE ovm_api_connections gauge\novm_api_connections 3\n"),
+    static let texts: [String: JSONValue] = [
+        "showConsoleLog": "Debian GNU/Linux 12 web01 hvc0\r\n\r\nweb01 login: ", "health": "ok\n", "readiness": "ready\n",
+        "watchPool": "id: 117\ndata: {\"index\":117,\"master\":\"alpha\",\"age\":0,\"gone\":{\"machines\":[12]}}\n\n",
+        "listEvents": "retry: 1000\n\nid: 117\nevent: vm-placed\ndata: {\"index\":117,\"ordinal\":0,\"kind\":\"vm-placed\"}\n\n",
+        "description": ["openapi": "3.1.0", "paths": [:]],
+        "metrics": "# HELP ovm_api_connections Connections of clients\n# TYPE ovm_api_connections gauge\novm_api_connections 3\n",
     ]
-
-    /// The example of an event stream, with one event.
-    static let stream = OpenAPIValue.text(
-        "retry: 1000\n\nid: 117\nevent: vm-placed\ndata: {\"index\":117,\"ordinal\":0,\"kind\":\"vm-placed\"}\n\n")
 
     private static let words = [
         "id": "5f0c3a52-6a0e-4f8e-9f43-4a7a1c3f7d10", "uuid": "0c36bd52-9f2e-4cf2-b9a8-2a4c8d2f7a01", "name": "web01",
@@ -125,6 +129,7 @@ enum OpenAPIExample {
         "memory": 812_500, "network": 990_000, "disk": 1_000_000,
         "Shares.virtualCPUs": 937_500, "score": 812_500, "permille": 350, "ttlSeconds": 10_800, "total": 3, "reachable": 3,
         "inMaintenance": 0, "sizeMiB": 40_960, "freeMiB": 81_920, "bytes": 658_505_728, "allocatedBytes": 658_505_728,
+        "byStatus": 2, "times": 1_309_421_100, "Usage.processors": 1, "Usage.memory": 1,
         "offset": 1_048_576, "length": 658_505_728, "diskLimitMiB": 1_048_576, "usedDiskMiB": 40_960,
     ]
 }

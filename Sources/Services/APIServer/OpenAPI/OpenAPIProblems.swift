@@ -9,7 +9,7 @@ import PoolStateMachine
 /// here, and a test compares them with real ones.
 enum OpenAPIProblems {
     /// The example of this kind of problem for an operation.
-    static func example(of kind: ProblemKind, of operation: OpenAPIOperation) -> APIRefusal {
+    static func example(of kind: ProblemKind, of operation: APIOperation) -> APIRefusal {
         switch kind {
         case .badRequest: badRequest(operation)
         case .badConfiguration:
@@ -18,7 +18,7 @@ enum OpenAPIProblems {
             }
         case .unauthenticated:
             ["beginSession", "beginBrowserSession"].contains(operation.identifier)
-                ? PoolAPI.wrongPassword : caught { () throws(APIRefusal) in try PoolState().caller(showing: .nothing, at: .zero) }
+                ? SessionHandlers.wrongPassword : caught { () throws(APIRefusal) in try PoolState().caller(showing: .nothing, at: .zero) }
         case .forbidden: APIRefusal(forbidden)
         case .notFound: notFound(operation)
         case .conflict: conflict(operation)
@@ -30,14 +30,15 @@ enum OpenAPIProblems {
         case .tooSlow: .bodyTooSlow
         case .unsupportedMediaType: .wrongMediaType("application/x-www-form-urlencoded", operation.bodyMediaType)
         case .tooMany:
-            PoolAPI.tooMany("You are sending more than \(APILimits.requestsPerSecond) requests per second.", wait: .milliseconds(20))
-        case .tokenRefused: PoolAPI.unknownToken(TokenID(12))
-        case .clockDifference: PoolAPI.wrongClock(-93_000)
+            APIRefusal.tooMany("You are sending more than \(APILimits.requestsPerSecond) requests per second.", wait: .milliseconds(20))
+        case .tokenRefused: JoinHandlers.unknownToken(TokenID(12))
+        case .clockDifference: JoinHandlers.wrongClock(-93_000)
         case .wrongPool: .wrongPool(UniqueIdentifier(high: 1, low: 2), asked: "demo", UniqueIdentifier(high: 3, low: 4))
         case .noMaster:
             operation.identifier == "readiness"
-                ? PoolAPI.notReady("it has no contact with a Server Pool Master") : PoolAPI.noMaster("no master was found within 5 s.")
-        case .outcomeUnknown: PoolAPI.outcomeUnknown("no answer came within 10 s.")
+                ? HealthHandlers.notReady("it has no contact with a Server Pool Master")
+                : APIRefusal.noMaster("no master was found within 5 s.")
+        case .outcomeUnknown: APIRefusal.outcomeUnknown("no answer came within 10 s.")
         case .upgradeRequired: WebSocketOpening.upgradeRequired(operation.path.replacing("{name}", with: "web01"))
         case .consoleUnreachable:
             APIRefusal(.lost(cause: "Server beta, which runs the virtual machine, cannot be reached. The server did not answer in time."))
@@ -46,9 +47,9 @@ enum OpenAPIProblems {
                 SignOnFailure.unavailable(
                     cause: "The identity provider at login.example.org:443 cannot be used. No complete answer arrived within 4 s."))
         case .elsewhere: elsewhere(operation)
-        case .notReady where operation.path == "/v1/usage": PoolAPI.withoutUsage(of: "beta")
+        case .notReady where operation.identifier == "showUsage": UsageHandlers.withoutUsage(of: "beta")
         case .notReady:
-            PoolAPI.withoutServer(
+            UploadHandlers.withoutServer(
                 TaskID(12), cause: "The task waits for a server that has the role `utility` and can access repository \"main\".")
         case .storageUnavailable: APIRefusal(VolumeError(.full, "The storage is full. Delete unused disks or ISO files, then try again."))
         case .internalError:
@@ -62,17 +63,17 @@ enum OpenAPIProblems {
 
     // MARK: Refusals of the query port
 
-    private static func badRequest(_ operation: OpenAPIOperation) -> APIRefusal {
+    private static func badRequest(_ operation: APIOperation) -> APIRefusal {
         if operation.query.contains(where: { $0.name == "consistency" }) {
             return .badField("consistency", "fresh", expected: "`linearizable` or `stale`")
         }
-        guard operation.isWrite else {
+        guard operation.kind == .write else {
             return RouteTable.unknownName("verbose", operation.method, operation.path, known: operation.query.map(\.name))
         }
         return .badField(APIHeader.idempotencyKey, "again", expected: "a UUID in the 8-4-4-4-12 form")
     }
 
-    private static func notFound(_ operation: OpenAPIOperation) -> APIRefusal {
+    private static func notFound(_ operation: APIOperation) -> APIRefusal {
         if let absence = absences[operation.identifier] { return APIRefusal(absence) }
         return switch operation.path.split(separator: "/").dropFirst().first {
         case "servers", "explain": .notFound("server", "aplha", among: ["alpha"], list: "GET /v1/servers")
@@ -86,12 +87,12 @@ enum OpenAPIProblems {
         case "volumes": .notFound("volume", "web1-disk1", among: ["web01-disk1"], list: "GET /v1/volumes")
         case "templates": .notFound("template", "debain12", among: ["debian12"], list: "GET /v1/templates")
         case "uploads": .notFound("task", "12", list: "GET /v1/tasks")
-        case "pool", "watch": PoolAPI.beyondLog(LogIndex(9_000), LogIndex(117))
+        case "pool", "watch": PoolReads.beyondLog(LogIndex(9_000), LogIndex(117))
         default: .notFound("virtual machine", "web1", among: ["web01"], list: "GET /v1/vms")
         }
     }
 
-    private static func elsewhere(_ operation: OpenAPIOperation) -> APIRefusal {
+    private static func elsewhere(_ operation: APIOperation) -> APIRefusal {
         let path = operation.path.replacing("{name}", with: "main").replacing("{id}", with: "12")
         var refusal = APIRefusal(
             .elsewhere, cause: "Another server has what the request needs.", remedy: "Send the request to https://10.0.0.2:4443\(path).")
@@ -99,24 +100,18 @@ enum OpenAPIProblems {
         return refusal
     }
 
-    private static func gone(_ operation: OpenAPIOperation) -> APIRefusal {
-        if operation.path == "/v1/uploads/{id}" { return PoolAPI.endedUpload(TaskID(12), .done, cause: "") }
-        if operation.path == "/v1/watch" { return PoolAPI.unwatchable(LogIndex(7)) }
-        if operation.isWrite { return PoolAPI.deletedSince(LogIndex(117)) }
-        guard operation.path == "/v1/events" else { return PoolAPI.refusal(of: .notKept(first: LogIndex(90)), asking: LogIndex(7)) }
+    private static func gone(_ operation: APIOperation) -> APIRefusal {
+        if operation.pattern == API.showUpload.operation.pattern { return UploadHandlers.endedUpload(TaskID(12), .done, cause: "") }
+        if operation.identifier == "watchPool" { return WatchHandlers.unwatchable(LogIndex(7)) }
+        if operation.kind == .write { return PoolWrites.deletedSince(LogIndex(117)) }
+        guard operation.identifier == "listEvents" else { return PoolReads.refusal(of: .notKept(first: LogIndex(90)), asking: LogIndex(7)) }
         return EventListDocument.gone(LogIndex(7), firstKept: LogIndex(90))
     }
 
-    private static func tooLarge(_ operation: OpenAPIOperation) -> APIRefusal {
-        if operation.identifier == "receiveUpload" { return PoolAPI.tooLong(658_505_728) }
-        return operation.body == nil
-            ? APIRefusal.pathTooLong : .bodyTooLarge(bodyLimits[operation.identifier] ?? APILimits.bodyBytes)
+    private static func tooLarge(_ operation: APIOperation) -> APIRefusal {
+        if operation.identifier == "receiveUpload" { return UploadHandlers.tooLong(658_505_728) }
+        return operation.request == NoBody.self ? .pathTooLong : .bodyTooLarge(operation.bodyBytes)
     }
-
-    private static let bodyLimits = [
-        "join": APILimits.joinBodyBytes, "beginSession": APILimits.loginBodyBytes, "beginBrowserSession": APILimits.loginBodyBytes,
-        "setPassword": APILimits.loginBodyBytes,
-    ]
 
     private static func caught<Value>(_ body: () throws(APIRefusal) -> Value) -> APIRefusal {
         do throws(APIRefusal) {
@@ -181,12 +176,12 @@ enum OpenAPIProblems {
         return refusal
     }
 
-    private static func conflict(_ operation: OpenAPIOperation) -> APIRefusal {
+    private static func conflict(_ operation: APIOperation) -> APIRefusal {
         switch operation.identifier {
-        case "endSession": PoolAPI.noSession
+        case "endSession": SessionHandlers.noSession
         case "createToken": TokenCreatedDocument.createdBefore(TokenID(12))
-        case "receiveUpload": PoolAPI.wrongOffset(0, expected: 1_048_576)
-        case "openConsole", "openDisplay", "showConsoleLog": PoolAPI.withoutConsole("web01", MachineStatus.poweredOff.rawValue)
+        case "receiveUpload": UploadHandlers.wrongOffset(0, expected: 1_048_576)
+        case "openConsole", "openDisplay", "showConsoleLog": ConsoleHandlers.withoutConsole("web01", MachineStatus.poweredOff.rawValue)
         default: APIRefusal(conflicts[operation.identifier] ?? storageConflicts[operation.identifier] ?? offAlready)
         }
     }

@@ -1,5 +1,9 @@
+import APIDocuments
+
 /// A JSON Schema of the OpenAPI document. It supports only the forms that the query port needs.
 indirect enum OpenAPISchema: Sendable {
+    /// Any JSON value.
+    case any
     /// Any text.
     case text
     /// A text with constraints.
@@ -10,51 +14,59 @@ indirect enum OpenAPISchema: Sendable {
     case whole(ClosedRange<Int>)
     /// One of these integers.
     case oneOf([Int])
+    case number
     case boolean
-    case list(OpenAPISchema)
-    /// A list with this number of elements.
-    case items(OpenAPISchema, ClosedRange<Int>)
-    /// An object with integer members. The form lists the allowed member names.
-    case counts(OpenAPITextForm)
-    /// The component schema with this name.
-    case named(String)
+    case nullable(OpenAPISchema)
+    /// A list, with the possible numbers of elements if they are limited.
+    case list(OpenAPISchema, count: ClosedRange<Int>?)
+    /// An object whose keys are values too.
+    case map(keys: OpenAPISchema, values: OpenAPISchema)
+    /// The component schema of this type.
+    case named(any APIObject.Type)
 
-    var json: OpenAPIValue { .object(members()) }
+    var json: JSONValue { .object(keywords()) }
 
-    /// The schema of an optional member of a request, where `null` means absent.
-    var nullableJSON: OpenAPIValue {
-        if case .named = self { return .object([("anyOf", .list([json, .object([("type", .text("null"))])]))]) }
-        return .object(members(isNullable: true))
+    /// The type of the named object that the schema refers to; nil if there is none.
+    var reference: (any APIObject.Type)? {
+        switch self {
+        case .named(let type): type
+        case .nullable(let inner), .list(let inner, _), .map(_, let inner): inner.reference
+        case .any, .text, .form, .time, .integer, .whole, .oneOf, .number, .boolean: nil
+        }
     }
 
-    private func members(isNullable: Bool = false) -> [(String, OpenAPIValue)] {
-        func type(_ name: String) -> (String, OpenAPIValue) {
-            ("type", isNullable ? .list([.text(name), .text("null")]) : .text(name))
-        }
+    func keywords(isNullable: Bool = false) -> [String: JSONValue] {
+        func type(_ name: JSONValue) -> JSONValue { isNullable ? [name, "null"] : name }
+        func among(_ values: [JSONValue]) -> JSONValue { .list(values + (isNullable ? [.null] : [])) }
+        var keywords: [String: JSONValue?]
         switch self {
-        case .text: return [type("string")]
-        case .form(let form): return [type("string")] + form.members(isNullable: isNullable)
-        case .time: return [type("string"), ("format", .text("date-time")), ("pattern", .text(Self.timePattern))]
-        case .integer: return [type("integer"), ("format", .text("int64"))]
+        case .any: keywords = [:]
+        case .text: keywords = ["type": type("string")]
+        case .form(let form):
+            keywords = ["type": type("string"), "pattern": form.pattern.map(JSONValue.text), "format": form.format.map(JSONValue.text)]
+            keywords["minLength"] = form.length.map { JSONValue($0.lowerBound) }
+            keywords["maxLength"] = form.length.map { JSONValue($0.upperBound) }
+            if !form.words.isEmpty { keywords["enum"] = among(form.words.map(JSONValue.text)) }
+        case .time: keywords = ["type": type("string"), "format": "date-time", "pattern": .text(Self.timePattern)]
+        case .integer: keywords = ["type": type("integer"), "format": "int64"]
         case .whole(let range):
-            return [
-                type("integer"), ("format", .text("int64")), ("minimum", .number(range.lowerBound)), ("maximum", .number(range.upperBound)),
-            ]
-        case .oneOf(let numbers):
-            let allowed = numbers.map { OpenAPIValue.number($0) } + (isNullable ? [.null] : [])
-            return [type("integer"), ("format", .text("int64")), ("enum", .list(allowed))]
-        case .boolean: return [type("boolean")]
-        case .list(let element): return [type("array"), ("items", element.json)]
-        case .items(let element, let count):
-            return [
-                type("array"), ("items", element.json), ("minItems", .number(count.lowerBound)), ("maxItems", .number(count.upperBound)),
-            ]
-        case .counts(let names):
-            return [
-                type("object"), ("propertyNames", OpenAPISchema.form(names).json), ("additionalProperties", OpenAPISchema.integer.json),
-            ]
-        case .named(let name): return [("$ref", .text("#/components/schemas/\(name)"))]
+            keywords = ["type": type("integer"), "format": "int64"]
+            keywords["minimum"] = JSONValue(range.lowerBound)
+            keywords["maximum"] = JSONValue(range.upperBound)
+        case .oneOf(let numbers): keywords = ["type": type("integer"), "format": "int64", "enum": among(numbers.map { JSONValue($0) })]
+        case .number: keywords = ["type": type("number")]
+        case .boolean: keywords = ["type": type("boolean")]
+        case .nullable(let inner): return inner.keywords(isNullable: true)
+        case .list(let element, let count):
+            keywords = ["type": type("array"), "items": element.json]
+            keywords["minItems"] = count.map { JSONValue($0.lowerBound) }
+            keywords["maxItems"] = count.map { JSONValue($0.upperBound) }
+        case .map(let keys, let values):
+            keywords = ["type": type("object"), "propertyNames": keys.json, "additionalProperties": values.json]
+        case .named where isNullable: return ["anyOf": [json, ["type": "null"]]]
+        case .named(let type): return ["$ref": .text("#/components/schemas/\(type.schema.name)")]
         }
+        return keywords.compactMapValues { $0 }
     }
 
     /// The format of `APITime`. The pattern also accepts days that do not exist, such as 30 February.
@@ -62,65 +74,14 @@ indirect enum OpenAPISchema: Sendable {
         "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9][.][0-9]{3}Z$"
 }
 
-/// One member of an object's schema.
-struct OpenAPIProperty: Sendable {
-    let name: String
-    let schema: OpenAPISchema
-    let isRequired: Bool
-
-    init(_ name: String, _ schema: OpenAPISchema) {
-        self.name = name
-        self.schema = schema
-        isRequired = true
-    }
-
-    /// An optional member.
-    static func optional(_ name: String, _ schema: OpenAPISchema) -> OpenAPIProperty {
-        OpenAPIProperty(name: name, schema: schema, isRequired: false)
-    }
-
-    private init(name: String, schema: OpenAPISchema, isRequired: Bool) {
-        self.name = name
-        self.schema = schema
-        self.isRequired = isRequired
-    }
-}
-
-/// A named object in the components.
-struct OpenAPIObject: Sendable {
-    let name: String
-    let summary: String
-    let properties: [OpenAPIProperty]
-    /// Lists of which at least one must have this number of different elements; empty if there is no such constraint.
-    let leastElements: [(property: String, count: Int)]
-
-    init(_ name: String, _ summary: String, _ properties: [OpenAPIProperty], leastElements: [(property: String, count: Int)] = []) {
-        self.name = name
-        self.summary = summary
-        self.properties = properties
-        self.leastElements = leastElements
-    }
-
-    /// - Parameter isRequest: whether clients send the object. Unknown keys are then refused, and `null` means absent.
-    func json(isRequest: Bool) -> OpenAPIValue {
-        var members: [(String, OpenAPIValue)] = [
-            ("type", .text("object")), ("description", .text(summary)),
-            ("required", .list(properties.filter(\.isRequired).map { .text($0.name) })),
-            (
-                "properties",
-                .object(properties.map { ($0.name, isRequest && !$0.isRequired ? $0.schema.nullableJSON : $0.schema.json) })
-            ),
-            ("example", OpenAPIExample.value(of: self)),
-        ]
-        if isRequest { members.append(("additionalProperties", .boolean(false))) }
-        if !leastElements.isEmpty { members.append(("anyOf", .list(leastElements.map(Self.requirement)))) }
-        return .object(members)
-    }
-
-    private static func requirement(_ property: String, _ count: Int) -> OpenAPIValue {
-        // Duplicates count only once. A single element cannot be a duplicate, so `uniqueItems` matters only from two elements.
-        let list = OpenAPIValue.object(
-            [("type", .text("array")), ("minItems", .number(count))] + (count > 1 ? [("uniqueItems", .boolean(true))] : []))
-        return .object([("required", .list([.text(property)])), ("properties", .object([(property, list)]))])
-    }
+/// The constraints on a text.
+struct OpenAPITextForm: Sendable {
+    /// An ECMA 262 regular expression for the whole text.
+    let pattern: String?
+    /// The allowed texts; empty if any text is allowed.
+    let words: [String]
+    /// The length in Unicode scalars, as in JSON Schema.
+    let length: ClosedRange<Int>?
+    let format: String?
+    let example: String
 }

@@ -27,7 +27,7 @@ extension PoolDocument {
     /// - Parameter master: the Server Pool Master, as far as the answering server knows. Its absence is an obstacle.
     init(_ state: PoolView, _ pool: PoolSummary, master: ServerID?, at now: PoolTime = .zero) {
         self.init(state, pool)
-        if let warning = CertificateDesk.warning(in: state, at: max(now, state.poolTime)) {
+        if let warning = CertificateHandlers.warning(in: state, at: max(now, state.poolTime)) {
             blockedReasons = (blockedReasons ?? []) + [warning]
         }
         if master == nil { blockedReasons = [Self.blockedReasonWithoutMaster] + (blockedReasons ?? []) }

@@ -107,12 +107,6 @@ extension ServerFactsDocument {
     }
 }
 
-extension ServerListDocument {
-    init(_ state: PoolView, master: ServerID?) {
-        self.init(servers: state.activeServers.sorted { $0.name < $1.name }.map { ServerDocument($0, state, master: master) })
-    }
-}
-
 extension MemberDocument {
     init(_ server: Server) {
         self.init(

@@ -178,7 +178,7 @@ enum NewDisk: Hashable, Sendable {
 
     init(_ wanted: NewDiskRequest) throws(APIRefusal) {
         switch (wanted.sizeMiB, wanted.volume) {
-        case (let size?, nil): self = .new(try PoolAPI.volumeSize(size))
+        case (let size?, nil): self = .new(try RequestValues.volumeSize(size))
         case (nil, let name?): self = .existing(name)
         default:
             throw APIRefusal(

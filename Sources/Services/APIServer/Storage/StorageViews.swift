@@ -90,7 +90,7 @@ extension PoolView {
     func path(of volume: Volume) -> String { repository(volume.repository)?.place.path(of: volume.file) ?? volume.file }
 
     /// The task of a write, if it has failed or was cancelled before the answer. A client that waits must still learn of that.
-    func unsuccessfulTask(of written: PoolAPI.Written) -> UInt64? {
+    func unsuccessfulTask(of written: Written) -> UInt64? {
         task(TaskID(written.index.number)).flatMap { $0.state.hasEnded && $0.state != .done ? $0.id.number : nil }
     }
 
@@ -99,7 +99,7 @@ extension PoolView {
         guard let task = volume.state.job, let job = storageJob(task), case .make(volume.id, .upload) = job.subject,
             let server = job.server.flatMap({ self.server($0) })
         else { return nil }
-        return "https://\(server.apiAddress)/v1/uploads/\(task)"
+        return "https://\(server.apiAddress)\(API.showUpload.path(task.description))"
     }
 
     /// Finds the repository that a path or a document names.

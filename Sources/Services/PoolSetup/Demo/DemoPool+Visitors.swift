@@ -1,6 +1,5 @@
 import APIClient
 import APIDocuments
-import NIOHTTP1
 import OpenSSLTransport
 
 // The things that somebody needs to try out the pool in a browser: an account, and a template for new virtual machines.
@@ -18,7 +17,7 @@ extension DemoPool {
         let parts = (0..<3).map { _ in String(Cryptography.randomBytes(4).map { letters[Int($0) % letters.count] }) }
         let visitor = Visitor(name: "demo", password: parts.joined(separator: "-"))
         let request = CreateAccountRequest(name: visitor.name, role: "administrator", password: visitor.password)
-        _ = try await post(AccountDocument.self, "/v1/accounts", request)
+        _ = try await ask { try await $0.createAccount(request) }
         self.visitor = visitor
     }
 
@@ -26,20 +25,20 @@ extension DemoPool {
     func createTemplate() async throws {
         let (source, template) = ("template-source", "linux")
         let machine = CreateMachineRequest(name: source, memoryMiB: 1_024, virtualCPUs: 1, disks: [NewDiskRequest(sizeMiB: 1_024)])
-        let created = try await post(MachineCreatedDocument.self, "/v1/vms", machine)
+        let created = try await ask { try await $0.createMachine(machine) }
         if let task = created.task { try await awaitTask(task, of: source) }
         let request = CreateTemplateRequest(name: template, description: "A simulated Linux", fromMachine: source)
-        _ = try await post(TemplateDocument.self, "/v1/templates", request)
+        _ = try await ask { try await $0.createTemplate(request) }
         _ = try await wait(for: "the template \"\(template)\"") {
-            try await self.get(TemplateDocument.self, "/v1/templates/\(template)").status == "ready" ? true : nil
+            try await self.ask { try await $0.template(template) }.status == "ready" ? true : nil
         }
-        _ = try await ask(DoneDocument.self, .keyed(.DELETE, "/v1/vms/\(source)?disks=true", reason: "demo"))
+        _ = try await ask { try await $0.deleteMachine(source, withDisks: true) }
         say("The template \(template) is ready for new virtual machines")
     }
 
     private func awaitTask(_ task: UInt64, of machine: String) async throws {
         let ended = try await wait(for: "the disks of virtual machine \"\(machine)\"") {
-            let task = try await self.get(TaskDocument.self, "/v1/tasks/\(task)")
+            let task = try await self.ask { try await $0.task(task) }
             return task.hasEnded ? task : nil
         }
         guard ended.status == "done" else {

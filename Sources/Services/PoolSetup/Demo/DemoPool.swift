@@ -4,7 +4,6 @@ import APIDocuments
 import FoundationEssentials
 import Glibc
 package import NIOCore
-import NIOHTTP1
 import OpenSSLTransport
 import PoolModel
 import RaftCore
@@ -79,22 +78,13 @@ package final class DemoPool {
 
     // MARK: Asking the pool
 
-    func ask<Document: Decodable>(_ type: Document.Type, _ request: ClientRequest) async throws -> Document {
-        guard let client else { throw DemoError("The demo did not create its pool. Run the demo again.") }
+    func ask<Value>(_ single: FailoverClient? = nil, _ work: (PoolClient) async throws -> Value) async throws -> Value {
+        guard let client = single ?? client else { throw DemoError("The demo did not create its pool. Run the demo again.") }
         do {
-            let response = try await client.send(request)
-            return try APIJSON.decode(type, from: response.body)
+            return try await work(PoolClient(client, reason: "demo"))
         } catch let error as ClientError {
             throw DemoError(error)
         }
-    }
-
-    func get<Document: Decodable>(_ type: Document.Type, _ path: String) async throws -> Document {
-        try await ask(type, ClientRequest(.GET, path))
-    }
-
-    func post<Document: Decodable>(_ type: Document.Type, _ path: String, _ body: some Encodable) async throws -> Document {
-        try await ask(type, .keyed(.POST, path, body: try APIJSON.encode(body), reason: "demo"))
     }
 
     /// Repeats `look` until it returns a value. Errors are expected in the meantime; the last one is reported after the timeout.

@@ -2,7 +2,6 @@ import APIClient
 import APIDocuments
 import FoundationEssentials
 import Glibc
-import NIOHTTP1
 import PoolModel
 import ServerEnvironment
 
@@ -46,7 +45,7 @@ extension DemoPool {
     }
 
     private func addServer(_ number: Int) async throws {
-        let token = try await post(TokenCreatedDocument.self, "/v1/tokens", CreateTokenRequest(ttlSeconds: 600))
+        let token = try await ask { try await $0.createToken(CreateTokenRequest(ttlSeconds: 600)) }
         let join = try PoolJoin(setup: servers[number].setup(), token: token.token, storage: storage, eventLoopGroup: group)
         let joined = try await join.run()
         try await startProcesses(number)
@@ -56,8 +55,8 @@ extension DemoPool {
     private func awaitServers() async throws {
         let names = Set(servers.map(\.name))
         _ = try await wait(for: "all servers to be active") {
-            let list = try await self.get(ServerListDocument.self, "/v1/servers")
-            return Set(list.servers.filter { $0.status == "active" }.map(\.name)) == names ? true : nil
+            let list = try await self.ask { try await $0.servers() }
+            return Set(list.elements.filter { $0.status == "active" }.map(\.name)) == names ? true : nil
         }
         try makeClient()
         say(servers.count == 1 ? "The server is active" : "All \(servers.count) servers are active")
@@ -65,7 +64,7 @@ extension DemoPool {
 
     /// The master's name; nil while there is none.
     func currentMaster() async throws -> String? {
-        let document = try await get(MasterDocument.self, "/v1/master")
+        let document = try await ask { try await $0.call(API.showMaster) }
         return document.master?.name
     }
 
@@ -73,9 +72,9 @@ extension DemoPool {
     private func addStorage() async throws {
         let folder = try DemoStorage.make(in: settings.folder)
         let request = CreateRepositoryRequest(name: "main", path: folder)
-        _ = try await post(RepositoryDocument.self, "/v1/repositories", request)
+        _ = try await ask { try await $0.addRepository(request) }
         _ = try await wait(for: "all servers to see the repository \"main\"") {
-            let repository = try await self.get(RepositoryDocument.self, "/v1/repositories/main")
+            let repository = try await self.ask { try await $0.repository("main") }
             return repository.servers.count == self.servers.count ? true : nil
         }
         say("All servers see the repository main in \(folder)")
@@ -86,18 +85,18 @@ extension DemoPool {
     private func startMachines() async throws {
         for machine in DemoMachines.all {
             let request = CreateMachineRequest(configuration: machine.configuration, name: machine.name)
-            let created = try await post(MachineCreatedDocument.self, "/v1/vms", request)
+            let created = try await ask { try await $0.createMachine(request) }
             let needs = created.machine.requirements
-            let explanation = try await get(ExplanationDocument.self, "/v1/vms/\(machine.name)/explain")
-            let begun = try await post(TaskBegunDocument.self, "/v1/vms/\(machine.name)/start", [String: String]())
+            let explanation = try await ask { try await $0.explain(machine.name) }
+            let begun = try await ask { try await $0.startMachine(machine.name) }
             let task = try await wait(for: "\(machine.name) to start") {
-                let task = try await self.get(TaskDocument.self, "/v1/tasks/\(begun.task.id)")
+                let task = try await self.ask { try await $0.task(begun.id) }
                 return task.hasEnded ? task : nil
             }
             guard task.status == "done" else {
                 throw DemoError("\(machine.name) did not start. \(task.cause ?? "See the agents' logs in \(settings.folder).")")
             }
-            let running = try await get(MachineDocument.self, "/v1/vms/\(machine.name)")
+            let running = try await ask { try await $0.machine(machine.name) }
             let scores = explanation.servers.map { server in
                 server.score.map { "\(server.server) \($0 / 10_000).\(String(1_000_000 + $0 % 10_000 * 100).dropFirst().prefix(2))%" }
                     ?? "\(server.server) \(server.refusal?.message ?? "refused")"
@@ -141,19 +140,14 @@ extension DemoPool {
 
     private func askOne(_ server: DemoServer, before: Bool) async throws {
         guard let single = try singleClient(server) else { throw DemoError("The demo did not create its pool. Run the demo again.") }
-        let body = try APIJSON.encode(before ? "before" : "after")
-        do {
-            _ = try await single.send(.keyed(.PUT, "/v1/vms/web01/tags/demo/failover", body: body, reason: "demo"))
-        } catch {
-            throw DemoError(error)
-        }
+        _ = try await ask(single) { try await $0.putTag("demo/failover", before ? "before" : "after", on: "web01") }
     }
 
     /// Starts the killed agent again. It must catch up, and adopt the domains that kept running without it.
     private func bringBack(_ number: Int) async throws {
         let name = servers[number].name
-        let before = try await get(MachineListDocument.self, "/v1/vms").machines.filter { $0.server == name }.map(\.name)
-        let goal = try await get(Answered<PoolDocument>.self, "/v1/pool").meta.index
+        let before = try await ask { try await $0.machines() }.elements.filter { $0.server == name }.map(\.name)
+        let goal = try await ask { try await $0.pool() }.meta.index
         try servers[number].startAgent(settings.executable)
         try makeClient()
         let index = try await wait(for: "\(name) to catch up") {
@@ -161,9 +155,9 @@ extension DemoPool {
             return own >= goal ? own : nil
         }
         _ = try await wait(for: "server \(name) to report its virtual machines") {
-            let list = try await self.get(ServerListDocument.self, "/v1/servers")
-            guard let server = list.servers.first(where: { $0.name == name }), server.status == "active" else { return nil as Bool? }
-            let machines = try await self.get(MachineListDocument.self, "/v1/vms").machines.filter { $0.server == name }
+            let list = try await self.ask { try await $0.servers() }
+            guard let server = list.elements.first(where: { $0.name == name }), server.status == "active" else { return nil as Bool? }
+            let machines = try await self.ask { try await $0.machines() }.elements.filter { $0.server == name }
             guard machines.map(\.name) == before, machines.allSatisfy({ $0.status == "Running" }) else { return nil }
             return true
         }
@@ -174,18 +168,13 @@ extension DemoPool {
     /// The last log index that this server has applied. Only this server is asked.
     private func appliedIndex(of server: DemoServer) async throws -> UInt64 {
         guard let single = try singleClient(server) else { throw DemoError("The demo did not create its pool. Run the demo again.") }
-        do {
-            let response = try await single.send(ClientRequest(.GET, "/v1/master"))
-            return try APIJSON.decode(Answered<MasterDocument>.self, from: response.body).meta.index
-        } catch let error as ClientError {
-            throw DemoError(error)
-        }
+        return try await ask(single) { try await $0.master() }.meta.index
     }
 
     // MARK: The end
 
     private func showPool() async throws {
-        let machines = try await get(MachineListDocument.self, "/v1/vms").machines
+        let machines = try await ask { try await $0.machines() }.elements
         for machine in machines {
             say(
                 "  \((machine.name + String(repeating: " ", count: 16)).prefix(16)) \(machine.status) on \(machine.server ?? "no server")"

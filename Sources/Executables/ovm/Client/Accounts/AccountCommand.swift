@@ -41,7 +41,7 @@ struct AccountCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.accounts()
-                try console.show(list) { AccountText.table(of: list.accounts) }
+                try console.show(list) { AccountText.table(of: list.elements) }
             }
         }
     }

@@ -23,7 +23,7 @@ struct AccountTokenCommand: AsyncParsableCommand {
             try await ClientSession.read(options) { client, console in
                 let name = if let account { account } else { try await client.ownAccount().name }
                 let list = try await client.accessTokens(of: name)
-                try console.show(list) { AccountText.table(of: list.tokens) }
+                try console.show(list) { AccountText.table(of: list.elements) }
             }
         }
     }

@@ -30,7 +30,7 @@ struct GroupCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.groups()
-                try console.show(list) { AccountText.table(of: list.groups) }
+                try console.show(list) { AccountText.table(of: list.elements) }
             }
         }
     }

@@ -77,11 +77,11 @@ extension MachineBulk {
                 }, operation)
         }
         if Console.isErrorTerminal { Console.note("\r\u{1B}[K") }
-        let document = MachineListDocument(machines: machines)
+        let document = Page(machines)
         if let line {
-            try console.show(document) { document.machines.map(line).joined() }
+            try console.show(document) { document.elements.map(line).joined() }
         } else if !machines.isEmpty || !console.answers.isForPeople {
-            try console.show(document) { MachineText.table(of: document.machines) }
+            try console.show(document) { MachineText.table(of: document.elements) }
         }
         guard !statuses.isEmpty else { return }
         Console.complain(summary(failures: statuses.count, unknown: statuses.count { $0 == 4 }, of: names.count))

@@ -31,7 +31,7 @@ struct VirtualMachineListCommand: AsyncParsableCommand {
         let (pattern, tag, status, server) = (pattern, tag, status, server)
         try await ClientSession.look(options, watch) { client, console in
             let list = try await client.machines(name: pattern, tag: tag, status: status, server: server)
-            try console.show(list) { MachineText.table(of: list.machines) }
+            try console.show(list) { MachineText.table(of: list.elements) }
         }
     }
 }

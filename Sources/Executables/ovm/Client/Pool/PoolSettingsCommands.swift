@@ -114,8 +114,8 @@ struct PoolSetCommand: AsyncParsableCommand {
         change.voters = voters.map { $0 == "auto" ? [] : $0.split(separator: ",", omittingEmptySubsequences: false).map(String.init) }
         try await ClientSession.run(options, reason: reason.reason) { client, console in
             // Read the storage first, so that a failure of these reads changes nothing.
-            let servers = allowed.isEmpty ? [] : try await client.servers().servers
-            let repositories = allowed.isEmpty ? [] : try await client.repositories().repositories
+            let servers = allowed.isEmpty ? [] : try await client.servers().elements
+            let repositories = allowed.isEmpty ? [] : try await client.repositories().elements
             let settings = try await client.changeSettings(change, expected: ifMatch)
             if correctTime {
                 let time = try await client.pool().document.time

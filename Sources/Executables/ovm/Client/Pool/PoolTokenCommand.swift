@@ -55,7 +55,7 @@ struct PoolTokenCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.tokens()
-                try console.show(list) { PoolText.table(of: list.tokens) }
+                try console.show(list) { PoolText.table(of: list.elements) }
             }
         }
     }

@@ -101,7 +101,7 @@ struct RuleCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.rules()
-                try console.show(list) { RuleText.table(of: list.rules) }
+                try console.show(list) { RuleText.table(of: list.elements) }
             }
         }
     }

@@ -26,7 +26,7 @@ struct ServerCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.servers()
-                try console.show(list) { ServerText.table(of: list.servers) }
+                try console.show(list) { ServerText.table(of: list.elements) }
             }
         }
     }
@@ -112,7 +112,7 @@ struct ServerCommand: AsyncParsableCommand {
         /// Warns if the pool cannot lose another server. The removal has succeeded, so a failed question is no error.
         private static func warn(_ client: PoolClient) async {
             do throws(ClientError) {
-                let left = try await client.servers().servers.count
+                let left = try await client.servers().elements.count
                 if let warning = ServerText.warning(ofServersLeft: left) { Console.complain(warning) }
             } catch {
                 return

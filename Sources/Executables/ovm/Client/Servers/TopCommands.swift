@@ -42,8 +42,8 @@ struct ServerTopCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.look(options, top.watch) { client, console in
             let pool = try await client.pool()
-            let servers = TopText.sorted(try await client.servers().servers, by: top.sort)
-            try console.show(ServerListDocument(servers: servers)) { TopText.table(of: servers, title: TopText.title(of: pool)) }
+            let servers = TopText.sorted(try await client.servers().elements, by: top.sort)
+            try console.show(Page(servers)) { TopText.table(of: servers, title: TopText.title(of: pool)) }
         }
     }
 }
@@ -69,9 +69,9 @@ struct VirtualMachineTopCommand: AsyncParsableCommand {
     func run() async throws {
         try await ClientSession.look(options, top.watch) { client, console in
             let pool = try await client.pool()
-            let servers = try await client.servers().servers
-            let machines = TopText.sorted(try await client.machines().machines, by: top.sort, servers: servers)
-            try console.show(MachineListDocument(machines: machines)) {
+            let servers = try await client.servers().elements
+            let machines = TopText.sorted(try await client.machines().elements, by: top.sort, servers: servers)
+            try console.show(Page(machines)) {
                 TopText.table(of: machines, servers: servers, title: TopText.title(of: pool))
             }
         }

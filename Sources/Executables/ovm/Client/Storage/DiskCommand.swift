@@ -136,8 +136,8 @@ struct DiskCommand: AsyncParsableCommand {
                     return try console.show(bin) { RepositoryText.table(of: bin) }
                 }
                 var list = try await client.volumes(kind: all ? nil : "disk", repository: repository, machine: vm)
-                if unused { list.volumes.removeAll { !$0.machines.isEmpty || $0.template != nil } }
-                try console.show(list) { VolumeText.table(of: list.volumes, isMixed: all) }
+                if unused { list.elements.removeAll { !$0.machines.isEmpty || $0.template != nil } }
+                try console.show(list) { VolumeText.table(of: list.elements, isMixed: all) }
             }
         }
     }

@@ -70,7 +70,7 @@ struct ISOCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.volumes(kind: "iso")
-                try console.show(list) { VolumeText.table(of: list.volumes) }
+                try console.show(list) { VolumeText.table(of: list.elements) }
             }
         }
     }

@@ -89,7 +89,7 @@ struct StorageCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.repositories()
-                try console.show(list) { RepositoryText.table(of: list.repositories) }
+                try console.show(list) { RepositoryText.table(of: list.elements) }
             }
         }
     }
@@ -109,7 +109,7 @@ struct StorageCommand: AsyncParsableCommand {
             let name = name
             try await ClientSession.look(options, watch) { client, console in
                 let repository = try await client.repository(name)
-                let volumes = console.answers.isForPeople ? try await client.volumes(repository: name).volumes : []
+                let volumes = console.answers.isForPeople ? try await client.volumes(repository: name).elements : []
                 try console.show(repository) {
                     let properties = RepositoryText.properties(of: repository)
                     return TextBlocks(volumes.isEmpty ? [properties] : [properties, VolumeText.table(of: volumes, isMixed: true)])

@@ -97,7 +97,7 @@ struct TemplateCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.templates()
-                try console.show(list) { TemplateText.table(of: list.templates) }
+                try console.show(list) { TemplateText.table(of: list.elements) }
             }
         }
     }

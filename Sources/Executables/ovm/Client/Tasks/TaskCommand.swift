@@ -22,7 +22,7 @@ struct TaskCommand: AsyncParsableCommand {
         func run() async throws {
             try await ClientSession.look(options, watch) { client, console in
                 let list = try await client.tasks()
-                try console.show(list) { TaskText.table(of: list.tasks) }
+                try console.show(list) { TaskText.table(of: list.elements) }
             }
         }
     }
@@ -75,14 +75,14 @@ struct TaskCommand: AsyncParsableCommand {
         /// Waits for the tasks one after the other. All have ended when the last wait is over.
         private func finishAll(_ client: PoolClient, _ console: Console) async throws {
             var waiting = ids
-            if waiting.isEmpty { waiting = try await client.tasks().tasks.filter { !$0.hasEnded }.map(\.id) }
+            if waiting.isEmpty { waiting = try await client.tasks().elements.filter { !$0.hasEnded }.map(\.id) }
             let ended = try await Interruption.explained(by: TaskText.farewell(to: waiting)) {
                 var ended: [TaskDocument] = []
                 for id in waiting { ended.append(try await client.follow(id)) }
                 return ended
             }
-            let list = TaskListDocument(tasks: ended)
-            try console.show(list) { TaskText.table(of: list.tasks) }
+            let list = Page(ended)
+            try console.show(list) { TaskText.table(of: list.elements) }
             guard ended.allSatisfy({ $0.status == "done" }) else { throw ExitCode(1) }
         }
     }

@@ -49,7 +49,7 @@ package struct ConsoleSession: Sendable {
 
     /// Ends the session when the caller's account expires.
     private func awaitExpiry(_ socket: any ConsoleStream) async {
-        while let life = await service.remainingLife(of: request) {
+        while let life = await service.callers.remainingLife(of: request) {
             do { try await Task.sleep(for: life) } catch { return }
             if let cause = await verdict {
                 socket.close(cause)
@@ -62,7 +62,7 @@ package struct ConsoleSession: Sendable {
     private var verdict: ConsoleFailure? {
         get async {
             do {
-                return try await service.lookAgain(request) { [machine] state, context throws(APIRefusal) in
+                return try await service.reads.lookAgain(request) { [machine] state, context throws(APIRefusal) in
                     if context.isStopping { return .lost(cause: "The agent that serves this console is stopping.") }
                     return state.machine(machine) == nil ? Self.notAllowed : nil
                 }

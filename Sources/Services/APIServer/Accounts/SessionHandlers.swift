@@ -1,0 +1,163 @@
+import AgentCore
+import AgentPorts
+import APIDocuments
+import OpenSSLTransport
+import PoolModel
+import PoolStateMachine
+
+// A login is a request without a credential. An unknown name and a wrong password get the same answer after the same time. So strangers
+// cannot find out the names of accounts.
+
+/// Logins and passwords.
+struct SessionHandlers: Handlers {
+    static let routes = [
+        Route(API.beginSession, beginSession),
+        Route(API.endSession, endSession),
+        Route(API.setPassword, setPassword),
+    ]
+
+    let api: PoolAPI
+
+    func beginSession(_ request: APIRequest, _ wanted: BeginSessionRequest) async throws(APIRefusal) -> Reply<LoginDocument> {
+        let session = try await logIn(wanted, for: request)
+        let read = try await reads.look(.stale, seenBy: .nothing) { _, _ throws(APIRefusal) in session }
+        return Reply(
+            read.document, read, status: 201, headers: [.location(API.endSession.path()), APIReply.Header("Cache-Control", "no-store")])
+    }
+
+    /// Begins a session for the owner of a password.
+    func logIn(_ wanted: BeginSessionRequest, for request: APIRequest) async throws(APIRefusal) -> LoginDocument {
+        let account = try await guess(wanted.name, from: request.address) { () throws(APIRefusal) in
+            // The account is only compared with the password, and not shown.
+            let found = try await reads.look(.linearizable, seenBy: .everything) { state, _ throws(APIRefusal) in
+                state.account(named: wanted.name)
+            }
+            guard try await api.passwords.isRight(wanted.password, for: found.document?.password), let account = found.document else {
+                api.audit.recordRefusedLogin(request, to: found.document)
+                throw Self.wrongPassword
+            }
+            return account
+        }
+        return try await openSession(of: account, for: request)
+    }
+
+    /// Begins a session for somebody who has proved to own the account. The server makes the token, because the client has sent it a secret
+    /// anyway.
+    func openSession(of account: Account, for request: APIRequest) async throws(APIRefusal) -> LoginDocument {
+        do throws(APIRefusal) {
+            try checkIsActive(account)
+        } catch {
+            api.audit.recordRefusedLogin(request, to: account)
+            throw error
+        }
+        let text = Base64URL.encode(Cryptography.randomBytes(32))
+        let lifetime = APILimits.sessionLifetime.components.seconds * 1_000
+        let token = NewAccountToken(digest: SHA256Digest(of: Array(text.utf8)), lifetimeMilliseconds: lifetime, isSession: true)
+        // With an idempotency key, a repeated request would get the outcome of the first one, whose token nobody knows any more.
+        _ = try await writes.write(
+            .account(.numbered(account.id), .addToken(token)),
+            principal: .operator(name: account.name, account: account.id, token: nil), for: request.with(idempotencyKey: nil), body: [])
+        return LoginDocument(
+            account: account.name, role: account.role.word, token: text,
+            expiresAt: APITime(milliseconds: clock.now().wall.milliseconds + lifetime))
+    }
+
+    func endSession(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
+        guard case .operator(_, let id, .some(let number)) = try await callers.caller(of: request).principal else { throw Self.noSession }
+        // An account with the role monitor sees nothing of the pool, but it can log out too.
+        let token = try await reads.look(.stale, seenBy: .everything) { state, _ throws(APIRefusal) in
+            state.accounts[id]?.tokens.first { $0.number == number }
+        }
+        // Otherwise a script that logs out could not log in again.
+        guard token.document?.isSession == true else { throw Self.noSession }
+        var reply = try await writes.write(.account(.numbered(id), .removeToken(number)), for: request) { _, _ throws(APIRefusal) in
+            DoneDocument()
+        }
+        // With the old cookie, a browser could not even use its certificate.
+        if SessionCookie.token(in: request.headers) != nil { reply.plain.headers.append(SessionCookie.end) }
+        return reply
+    }
+
+    // MARK: Passwords
+
+    /// Sets a password. The owner of an account must know the present one, because somebody else may use a terminal that was left open.
+    func setPassword(_ request: APIRequest, _ wanted: SetPasswordRequest) async throws(APIRefusal) -> Reply<AccountDocument> {
+        let (name, caller) = (request.parameter("name"), try await callers.caller(of: request))
+        let account = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.account(atPath: name) }
+            .document
+        if caller.payer == .account(account.id), let present = account.password {
+            try await guess(name, from: request.address) { () throws(APIRefusal) in
+                guard try await api.passwords.isRight(wanted.oldPassword ?? "", for: present) else {
+                    api.audit.recordRefusedLogin(request, to: account)
+                    throw Self.wrongOldPassword
+                }
+            }
+        } else if caller.payer != .account(account.id) {
+            try Self.checkIsAdministrator(caller)
+        }
+        let record = try await api.passwords.record(of: wanted.password, for: request)
+        return try await writes.write(
+            .account(.numbered(account.id), .setPassword(record)), for: request, body: record.hash,
+            AccountHandlers.account(name, for: caller, at: clock.now().wall))
+    }
+
+    /// Makes the record of a new account's password. Only administrators may cause this work.
+    func passwordRecord(_ password: String?, for request: APIRequest) async throws(APIRefusal) -> PasswordRecord? {
+        guard let password else { return nil }
+        try Self.checkIsAdministrator(try await callers.caller(of: request))
+        return try await api.passwords.record(of: password, for: request)
+    }
+
+    static func checkIsAdministrator(_ caller: Caller) throws(APIRefusal) {
+        guard caller.role != .administrator else { return }
+        throw APIRefusal(PoolRefusal(.notAllowed, "Only an administrator may do this. Use an account that has the role `administrator`."))
+    }
+
+    /// Counts a wrong password against the name and the address. Every other outcome is free.
+    private func guess<Value>(
+        _ name: String, from address: ClientAddress, _ check: () async throws(APIRefusal) -> Value
+    ) async throws(APIRefusal) -> Value {
+        // Other names cannot exist, and could be long.
+        let name = NameRule.accepts(name, longest: 64) ? name : ""
+        if let wait = api.logins.begin(name, from: address, at: clock.now().monotonic) {
+            throw .tooMany("There were too many failed logins for this account or from address \(address).", wait: wait)
+        }
+        do throws(APIRefusal) {
+            let value = try await check()
+            api.logins.forget(name, from: address)
+            return value
+        } catch {
+            if error != Self.wrongPassword && error != Self.wrongOldPassword { api.logins.forget(name, from: address) }
+            throw error
+        }
+    }
+
+    private func checkIsActive(_ account: Account) throws(APIRefusal) {
+        guard !account.isLocked else { throw Self.locked(account.name) }
+        guard !account.hasExpired(at: clock.now().wall) else { throw Self.expired(account.name) }
+    }
+
+    // MARK: Refusals
+
+    static let wrongPassword = APIRefusal(
+        .unauthenticated, cause: "The name or the password is wrong.",
+        remedy: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
+    static let wrongOldPassword = APIRefusal(
+        .forbidden, cause: "The password that you entered is not your current password.",
+        remedy: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
+    static let noSession = APIRefusal(
+        .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
+        remedy: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
+
+    static func locked(_ name: String) -> APIRefusal {
+        APIRefusal(
+            .unauthenticated, cause: "Account \(name) is locked.",
+            remedy: "Ask an administrator to unlock it: `ovm account unlock \(name)`.")
+    }
+
+    static func expired(_ name: String) -> APIRefusal {
+        APIRefusal(
+            .unauthenticated, cause: "Account \(name) has expired.",
+            remedy: "Ask an administrator to extend the account: `ovm account set \(name) --expires 90d`.")
+    }
+}

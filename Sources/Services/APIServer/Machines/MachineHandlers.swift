@@ -1,0 +1,130 @@
+import AgentCore
+import AgentPorts
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+import VMConfigFile
+
+/// Lists, creates, changes and deletes virtual machines.
+struct MachineHandlers: Handlers {
+    static let routes = [
+        Route(API.listMachines, listMachines),
+        Route(API.createMachine, createMachine),
+        Route(API.showMachine, showMachine),
+        Route(API.changeMachine, changeMachine),
+        Route(API.deleteMachine, deleteMachine),
+    ]
+
+    let api: PoolAPI
+
+    func listMachines(_ request: APIRequest) async throws(APIRefusal) -> Reply<Page<MachineDocument>> {
+        let page = try ListPage(request) { VirtualMachineName($0) }
+        let selection = try MachineSelection(request)
+        return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
+            let (machines, next) = page.cut(try selection.machines(of: state)) { $0.machine.name }
+            return Page(machines.map { MachineDocument($0.machine, state, isComplete: false) }, next: next?.text)
+        }
+    }
+
+    func showMachine(_ request: APIRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
+        try await reads.answer(request) { state, _ throws(APIRefusal) in
+            api.review.completeDocument(of: try state.machine(atPath: request.parameter("name")), state, for: request)
+        }
+    }
+
+    func createMachine(_ request: APIRequest, _ wanted: CreateMachineRequest) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
+        let draft = try await MachineDraftHandlers(api: api).draft(of: wanted, request)
+        let text = draft?.machine.text ?? wanted.configuration ?? ""
+        let read = try MachineReading(text, named: wanted.name)
+        let preferred = try Self.preferredServers(wanted.preferredServers ?? [])
+        let autostart = try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds)
+        let definition = MachineDefinition(
+            name: read.name, uuid: read.uuid, configuration: text, requirements: read.requirements,
+            preferredServers: preferred, configuredName: read.configuredName, autostart: AutostartSettings().changed(by: autostart),
+            group: try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) },
+            // The settings of a template were allowed when the template was created.
+            hostSettings: api.review.hostSettings(of: read.configuration, addedTo: draft?.template), volumes: draft?.machine.volumes ?? [],
+            startsWhenReady: wanted.start ?? false)
+        return try await create(definition, read, request)
+    }
+
+    /// Creates a machine, and answers with the warnings about its configuration.
+    func create(
+        _ definition: MachineDefinition, _ read: MachineReading, _ request: APIRequest
+    ) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
+        // The machine is read by its name. After a repeated request, this request may have another random UUID than the first one.
+        let path = API.showMachine.path(read.name.text)
+        let written = try await writes.write(.createMachine(definition), for: request)
+        let made = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in
+            let machine = try state.machine(atPath: read.name.text)
+            let found =
+                api.review.warnings(for: read.configuration, of: machine, state)
+                + state.sharingWarnings(for: read.configuration, of: machine)
+            let warnings = read.configuration.adding(found).warnings
+            return MachineCreatedDocument(
+                machine: api.review.completeDocument(of: machine, state, for: request),
+                warnings: warnings.map { ConfigurationWarningDocument($0) },
+                task: state.taskMakingDisks(of: machine)?.number ?? state.unsuccessfulTask(of: written))
+        }
+        return Reply(made.document, made, status: 201, headers: [.location(path)])
+    }
+
+    func changeMachine(_ request: APIRequest, _ wanted: ChangeMachineRequest) async throws(APIRefusal) -> Reply<MachineDocument> {
+        let name = try wanted.name.map { (text) throws(APIRefusal) in try MachineReading.name(text) }
+        let memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try RequestValues.memory(count, "memory") }
+        if let count = wanted.virtualCPUs {
+            try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
+        }
+        let preferred = try wanted.preferredServers.map { (names) throws(APIRefusal) in try Self.preferredServers(names) }
+        let configuration = try await configurationChange(wanted, request)
+        let change = MachineChange(
+            name: name, memory: memory, virtualCPUs: wanted.virtualCPUs, preferredServers: preferred,
+            addedRules: try Self.rules(wanted.addRules ?? []), removedRules: try Self.rules(wanted.removeRules ?? []),
+            isForced: wanted.force ?? false,
+            autostart: try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds), configuration: configuration)
+        let written = try await writes.write(.machine(try References.machine(request), .change(change)), for: request)
+        let present = name?.text ?? request.parameter("name")
+        let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in
+            api.review.completeDocument(of: try state.machine(atPath: present), state, for: request)
+        }
+        guard case .task(let task) = written.result else { return Reply(read.document, read) }
+        return Reply(read.document, read, status: 202, headers: [.location(API.showTask.path(task.description))])
+    }
+
+    func deleteMachine(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
+        let withDisks = try RequestValues.isSet("disks", request)
+        return try await writes.writeEnding(.machine(try References.machine(request), .delete(withDisks: withDisks)), for: request)
+    }
+
+    private static func preferredServers(_ names: [String]) throws(APIRefusal) -> [MemberReference] {
+        try RequestValues.check(names.count, "A virtual machine can have", 0...PoolLimits.servers, "preferred servers")
+        var references: [MemberReference] = []
+        for name in names { references.append(try References.server(named: name)) }
+        return references
+    }
+
+    private static func autostart(_ isOn: Bool?, _ order: Int?, _ delaySeconds: Int?) throws(APIRefusal) -> AutostartChange {
+        if let order { try RequestValues.check(order, "start order", PoolLimits.startOrders) }
+        if let delaySeconds { try RequestValues.check(delaySeconds, "start delay", PoolLimits.startDelaySeconds, unit: "s") }
+        return AutostartChange(isOn: isOn, order: order, delay: delaySeconds.map { .seconds($0) })
+    }
+
+    private static func rules(_ names: [String]) throws(APIRefusal) -> [RuleReference] {
+        try RequestValues.check(names.count, "One change can affect", 0...PoolLimits.rulesPerChange, "rules")
+        var references: [RuleReference] = []
+        for name in names { references.append(try References.rule(named: name)) }
+        return references
+    }
+
+    /// Returns the new configuration that a request asks for. Nil if it leaves the vm.cfg as it is.
+    private func configurationChange(
+        _ wanted: ChangeMachineRequest, _ request: APIRequest
+    ) async throws(APIRefusal) -> ConfigurationChange? {
+        guard wanted.changesConfiguration else { return nil }
+        try ConfigurationEdit.check(wanted)
+        let name = request.parameter("name")
+        let machine = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try state.machine(atPath: name) }
+            .document
+        return try ConfigurationEdit.change(wanted, of: machine, api.review)
+    }
+}

@@ -1,0 +1,51 @@
+import AgentCore
+import AgentPorts
+import APIDocuments
+import MachineLifecycle
+import PoolModel
+import PoolStateMachine
+
+/// The migration of a virtual machine, and its check.
+struct MigrationHandlers: Handlers {
+    static let routes = [
+        Route(API.migrateMachine, migrateMachine),
+        Route(API.checkMigration, checkMigration),
+    ]
+
+    let api: PoolAPI
+
+    func migrateMachine(_ request: APIRequest, _ wanted: MigrateMachineRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        if let bandwidth = wanted.bandwidthMiB {
+            try RequestValues.check(bandwidth, "bandwidth", 1...MigrationRequest.mostBandwidth, unit: "MiB/s")
+        }
+        let target = try wanted.server.map { (name) throws(APIRefusal) in try References.server(named: name) }
+        return try await MachineActionHandlers(api: api).beginTask(
+            .migrate(MigrationRequest(to: target, bandwidth: wanted.bandwidthMiB)), request)
+    }
+
+    /// Shows the expected result of a migration, and changes nothing.
+    func checkMigration(_ request: APIRequest) async throws(APIRefusal) -> Reply<MigrationCheckDocument> {
+        try await reads.answer(request) { state, _ throws(APIRefusal) in
+            let machine = try state.machine(atPath: request.parameter("name"))
+            let target = try request.query["server"].map { (name) throws(APIRefusal) in try state.server(atPath: name).id }
+            guard let outlook = state.migrationOutlook(of: machine, to: target), let placement = machine.placement else {
+                let command = machine.status == .suspended ? "resume" : "start"
+                throw APIRefusal(
+                    PoolRefusal(
+                        .machineStateForbids,
+                        """
+                        Virtual machine \(machine.name) cannot migrate, because its status is \(machine.status.rawValue). \
+                        To \(command) the machine, run `ovm vm \(command) \(machine.name)`.
+                        """))
+            }
+            let explanation = ExplanationDocument(machine, outlook.decision)
+            var check = MigrationCheckDocument(
+                machine: machine.name.text, from: state.name(of: placement.server), chosen: explanation.chosen, isLive: outlook.isLive,
+                blockedReason: state.allowedOperations(of: machine).contains(.migrate)
+                    ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
+                servers: explanation.servers)
+            if check.blockedReason == nil { check.remedy = state.remedy(of: outlook.decision, for: machine, target: target) }
+            return check
+        }
+    }
+}

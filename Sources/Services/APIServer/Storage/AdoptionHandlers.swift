@@ -1,0 +1,63 @@
+import AgentCore
+import AgentPorts
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+import VMConfigFile
+
+/// Takes over the content of a repository. The server that sees the repository reads it. The files stay where they are.
+struct AdoptionHandlers: Handlers {
+    static let routes = [
+        Route(API.adoptRepository, adoptRepository)
+    ]
+
+    let api: PoolAPI
+
+    func adoptRepository(_ request: APIRequest, _ wanted: AdoptRepositoryRequest) async throws(APIRefusal) -> Reply<AdoptionDocument> {
+        let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
+        let read = try await RepositoryFileHandlers(api: api).repository(request.parameter("name"), for: request, .linearizable)
+        let (state, repository) = read.document
+        // A vm.cfg has passwords, and any file of the repository can become a disk.
+        try SessionHandlers.checkIsAdministrator(try await callers.caller(of: request))
+        var plan = AdoptionPlan(of: repository, for: group)
+        do throws(VolumeError) {
+            let survey = try await api.volumes.survey(of: repository.place)
+            if let file = wanted.file {
+                plan.add(file, survey, state)
+            } else {
+                let files = survey.files.map { OracleRepository.File(path: $0.file, bytes: $0.bytes) }
+                let texts = try await api.volumes.texts(of: OracleRepository.textPaths(in: files), in: repository.place)
+                plan.add(survey, texts, try await api.volumes.descriptions(in: repository.place), state)
+            }
+        } catch { throw APIRefusal(error) }
+        if wanted.dryRun != true { try await carryOut(&plan, request) }
+        return Reply(plan.document, read)
+    }
+
+    /// Adopts new objects for a few seconds, one after the other.
+    private func carryOut(_ plan: inout AdoptionPlan, _ request: APIRequest) async throws(APIRefusal) {
+        // A repeated request begins with another object, and must not get the stored outcome of the first one. It adopts nothing twice,
+        // because the pool then has the UUID or the file.
+        let request = request.with(idempotencyKey: nil)
+        let end = clock.now().monotonic + APILimits.adoptionTime
+        var count = 0
+        for step in plan.steps.indices {
+            guard let wish = plan.steps[step].wish else { continue }
+            guard count < APILimits.adoptedObjects, clock.now().monotonic < end else { return }
+            do throws(APIRefusal) {
+                let command = try plan.command(for: wish, api.review)
+                let task = TaskID(try await writes.write(command, for: request).index.number)
+                if case .createMachine(let machine) = command, machine.volumes.isEmpty {
+                    plan.adopted(step, by: nil)
+                } else {
+                    plan.adopted(step, by: task)
+                }
+                count += 1
+            } catch {
+                // Without an outcome, the next request finds out what was adopted.
+                if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
+                plan.refused(step, because: error.problem.detail)
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+import AgentCore
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+import VMConfigFile
+
+/// New virtual machines without a vm.cfg: the server that gets the request writes it.
+struct MachineDraftHandlers: Handlers {
+    static let routes = [
+        Route(API.cloneMachine, cloneMachine)
+    ]
+
+    let api: PoolAPI
+
+    /// A draft, with the settings of its template.
+    struct TemplatedDraft: Sendable {
+        let machine: MachineDraft
+        let template: DomainConfiguration?
+    }
+
+    /// Writes the configuration that a request describes. Nil if the request has a whole vm.cfg.
+    func draft(of wanted: CreateMachineRequest, _ request: APIRequest) async throws(APIRefusal) -> TemplatedDraft? {
+        guard wanted.configuration == nil else {
+            if let surplus = wanted.settingsWithoutConfiguration.first {
+                throw APIRefusal(
+                    .badRequest, cause: "`\(surplus)` cannot be combined with `configuration`.", remedy: "Omit one of them.")
+            }
+            return nil
+        }
+        let values = try DraftValues(wanted)
+        return try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in try values.draft(in: state) }.document
+    }
+
+    /// Creates a machine with copies of the disks of another one.
+    func cloneMachine(_ request: APIRequest, _ wanted: CloneMachineRequest) async throws(APIRefusal) -> Reply<MachineCreatedDocument> {
+        let name = try MachineReading.name(wanted.name)
+        let repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
+        let group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
+        let boot = try wanted.firstBoot.map { (boot) throws(APIRefusal) in try FirstBoot(boot, machine: name) }
+        let (draft, original) = try await reads.look(request, .linearizable) { state, _ throws(APIRefusal) in
+            let original = try state.machine(atPath: request.parameter("name"))
+            let settings = try ConfigurationEdit.presentSettings(of: original)
+            var draft = MachineDraft(settings.copied(as: name.text), volumesNamed: name.text, in: repository, for: group, state)
+            draft.removeFirstBoot()
+            try draft.copyDisks(as: .disk)
+            if let boot { try draft.addFirstBoot(boot) }
+            return (draft, original)
+        }.document
+        let read = try MachineReading(draft.text, named: name.text)
+        // A user may not choose an early start or a delay, so a user's clone does not get them.
+        let usual = AutostartChange(order: max(original.autostart.order, AutostartSettings().order), delay: .zero)
+        let autostart = try await callers.caller(of: request).hasShares ? original.autostart.changed(by: usual) : original.autostart
+        let definition = MachineDefinition(
+            name: name, uuid: read.uuid, configuration: draft.text, requirements: read.requirements,
+            preferredServers: original.preferredServers.map { .numbered($0) }, configuredName: read.configuredName,
+            autostart: autostart, group: group, hostSettings: api.review.hostSettings(of: read.configuration), volumes: draft.volumes,
+            startsWhenReady: wanted.start ?? false)
+        return try await MachineHandlers(api: api).create(definition, read, request)
+    }
+}
+
+extension CreateMachineRequest {
+    /// The names of the given values that have a meaning only without a vm.cfg.
+    fileprivate var settingsWithoutConfiguration: [String] {
+        let given: [(String, Bool)] = [
+            ("memoryMiB", memoryMiB != nil), ("virtualCPUs", virtualCPUs != nil), ("template", template != nil),
+            ("repository", repository != nil), ("disks", disks != nil), ("cd", cd != nil), ("networks", networks != nil),
+            ("firstBoot", firstBoot != nil),
+        ]
+        return given.filter(\.1).map(\.0)
+    }
+}
+
+/// The values of a request for a machine without a vm.cfg, after they were checked.
+private struct DraftValues: Sendable {
+    private let name: VirtualMachineName
+    private let memory: Mebibytes?
+    private let virtualCPUs: Int?
+    private let template: String?
+    private let repository: RepositoryReference?
+    private let group: GroupReference?
+    private let disks: [NewDisk]
+    private let cd: String?
+    private let networks: [String]?
+    private let boot: FirstBoot?
+
+    init(_ wanted: CreateMachineRequest) throws(APIRefusal) {
+        guard let given = wanted.name else {
+            throw APIRefusal(
+                .badRequest, cause: "The request has neither a configuration nor a name.", remedy: "Send `configuration` or `name`.")
+        }
+        let name = try MachineReading.name(given)
+        self.name = name
+        memory = try wanted.memoryMiB.map { (count) throws(APIRefusal) in try RequestValues.memory(count, "memory") }
+        if let count = wanted.virtualCPUs {
+            try RequestValues.check(count, "A virtual machine can have", 1...PoolLimits.virtualCPUs, "virtual CPUs")
+        }
+        virtualCPUs = wanted.virtualCPUs
+        template = wanted.template
+        guard memory != nil || template != nil else {
+            throw APIRefusal(
+                .badRequest, cause: "The request has neither a memory size nor a template.", remedy: "Send `memoryMiB` or `template`.")
+        }
+        repository = try wanted.repository.map { (name) throws(APIRefusal) in try References.repository(named: name) }
+        group = try wanted.group.map { (name) throws(APIRefusal) in try References.group(named: name) }
+        try RequestValues.check(wanted.disks?.count ?? 0, "A new virtual machine can have", 0...APILimits.draftDisks, "disks")
+        try RequestValues.check(
+            wanted.networks?.count ?? 0, "A new virtual machine can have", 0...APILimits.draftInterfaces, "network interfaces")
+        var disks: [NewDisk] = []
+        for disk in wanted.disks ?? [] { disks.append(try NewDisk(disk)) }
+        self.disks = disks
+        cd = wanted.cd
+        networks = wanted.networks
+        boot = try wanted.firstBoot.map { (boot) throws(APIRefusal) in try FirstBoot(boot, machine: name) }
+    }
+
+    func draft(in state: PoolView) throws(APIRefusal) -> MachineDraftHandlers.TemplatedDraft {
+        let original = try template.map { (name) throws(APIRefusal) in
+            try MachineReading.parse(try state.template(atPath: name).configuration)
+        }
+        let base = original?.settings
+        var settings = base?.copied(as: name.text) ?? .hardware(named: name.text, bridge: state.commonBridge)
+        if let memory {
+            let hasOwnMaximum = settings.maximumMemoryMebibytes > settings.memoryMebibytes
+            settings.memoryMebibytes = memory.count
+            settings.maximumMemoryMebibytes = hasOwnMaximum ? max(settings.maximumMemoryMebibytes, memory.count) : memory.count
+        }
+        if let virtualCPUs {
+            let hasOwnMaximum = settings.maximumVirtualCPUs > settings.virtualCPUs
+            settings.virtualCPUs = virtualCPUs
+            settings.maximumVirtualCPUs = hasOwnMaximum ? max(settings.maximumVirtualCPUs, virtualCPUs) : virtualCPUs
+        }
+        if let networks { settings.interfaces = networks.map { .init(bridge: $0) } }
+        var draft = MachineDraft(settings, volumesNamed: name.text, in: repository, for: group, state)
+        // The first sizes are for the disks of the template.
+        let copies = base?.disks.count { !$0.isCDROM } ?? 0
+        let sizes = disks.prefix(copies).prefix { $0.size != nil }.compactMap(\.size)
+        try draft.copyDisks(as: .disk, sizes: sizes)
+        try draft.addDisks(disks.dropFirst(sizes.count))
+        if let cd { try draft.insert(cd: cd) }
+        if let boot { try draft.addFirstBoot(boot) }
+        return MachineDraftHandlers.TemplatedDraft(machine: draft, template: original)
+    }
+}
+
+extension NewDisk {
+    fileprivate var size: Mebibytes? { if case .new(let size) = self { size } else { nil } }
+}
+
+extension InterfaceConfiguration {
+    init(bridge: String) {
+        self.init()
+        self.bridge = bridge
+    }
+}
+
+extension DomainSettings {
+    /// A machine with emulated hardware and a display. Every system can be installed there. It boots from the CD as long as its disk is
+    /// empty.
+    ///
+    /// - Parameter bridge: the bridge of its interface. Nil if it has none.
+    static func hardware(named name: String, bridge: String?, interfaces: Int = 1) -> DomainSettings {
+        var settings = DomainSettings(name: name)
+        settings.domainType = .hardwareVirtualized
+        settings.boot = "cd"
+        settings.interfaces = bridge.map { Array(repeating: InterfaceConfiguration(bridge: $0), count: interfaces) } ?? []
+        settings.others = [
+            ConfigurationSetting(key: "vnc", value: .number(1)), ConfigurationSetting(key: "serial", value: .text("pty")),
+            // Without a tablet, the pointer of a VNC viewer is in another place than that of the guest.
+            ConfigurationSetting(key: "usbdevice", value: .text("tablet")),
+        ]
+        return settings
+    }
+}
+
+extension FirstBoot {
+    /// - Parameter machine: its name is that of the guest, if the request has no other.
+    fileprivate init(_ wanted: FirstBootRequest, machine: VirtualMachineName) throws(APIRefusal) {
+        // The name of a machine can have characters that a host name cannot have.
+        let plain = String(machine.text.map { $0 == "." || $0 == "_" ? "-" : $0 }.prefix(63))
+        if wanted.gateway != nil, wanted.address == nil { throw .surplusField("gateway", with: "`address`", remedy: "Add `address`.") }
+        self.init(
+            hostName: wanted.hostName ?? plain, keys: wanted.keys ?? [], address: wanted.address, gateway: wanted.gateway,
+            nameServers: wanted.nameServers ?? [])
+    }
+}
+
+extension PoolView {
+    /// The bridge that most servers have; the first one by name if there are several. Nil if no server has reported one.
+    var commonBridge: String? {
+        var counts: [String: Int] = [:]
+        for bridge in activeServers.flatMap({ $0.facts?.bridges ?? [] }) { counts[bridge.name, default: 0] += 1 }
+        return counts.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key
+    }
+
+    /// The task that makes the new disks of a machine. Nil if they are complete.
+    func taskMakingDisks(of machine: VirtualMachine) -> TaskID? {
+        volumes(of: machine).lazy.compactMap { volume in if case .making(let task) = volume.state { task } else { nil } }.first
+    }
+}

@@ -1,0 +1,214 @@
+import AgentCore
+import AgentPorts
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+
+/// Uploads with tus 1.0. The server that works on the job receives the bytes, and all others name it.
+struct UploadHandlers: Handlers {
+    static let routes = [
+        Route(API.showUpload, showUpload),
+        Route(API.receiveUpload, receiveUpload),
+    ]
+
+    let api: PoolAPI
+
+    /// An upload that this server receives.
+    private struct ExpectedUpload: Sendable {
+        let job: TaskID
+        let volume: VolumeName
+        let length: Int64
+        /// The number of bytes that have arrived.
+        var offset: Int64
+    }
+
+    func showUpload(_ request: APIRequest) async throws(APIRefusal) -> Reply<UploadDocument> {
+        try Self.checkProtocol(of: request)
+        let (upload, read) = try await expectedUpload(request)
+        let document = UploadDocument(volume: upload.volume.text, offset: upload.offset, length: upload.length)
+        return Reply(document, read, headers: Self.headers(of: upload) + [APIReply.Header("Cache-Control", "no-store")])
+    }
+
+    /// Receives a part of a file, or all of it. The client may send any number of such requests, one after the other.
+    func receiveUpload(_ request: APIRequest) async throws(APIRefusal) -> APIReply {
+        try Self.checkProtocol(of: request)
+        let text = request.headers[ResumableUpload.offsetHeader.lowercased()] ?? ""
+        guard let offset = Int64(text), offset >= 0 else {
+            throw .badField(ResumableUpload.offsetHeader, text, expected: "the offset that a HEAD request for this upload returns")
+        }
+        var (upload, read) = try await expectedUpload(request)
+        guard offset == upload.offset else { throw Self.wrongOffset(offset, expected: upload.offset) }
+        let left = upload.length - offset
+        guard request.headers["content-length"].flatMap({ Int64($0) }) ?? 0 <= left else { throw Self.tooLong(upload.length) }
+        func receive(_ part: [UInt8]) async throws(APIRefusal) {
+            guard Int64(part.count) <= upload.length - upload.offset else { throw Self.tooLong(upload.length) }
+            api.metrics.received(bodyOf: part.count)
+            upload.offset = try await store(part, of: upload)
+        }
+        let ticket = try await keepUploadPermit(for: try await callers.caller(of: request))
+        do throws(APIRefusal) {
+            try await request.passBody(inPartsOf: APILimits.uploadPartBytes, to: receive)
+        } catch {
+            await api.uploadLimit.leave(ticket)
+            throw error
+        }
+        await api.uploadLimit.leave(ticket)
+        return APIReply(status: 204, headers: Self.headers(of: upload) + APIReply.headers(of: read.meta), content: .bytes([]))
+    }
+
+    private func store(_ part: [UInt8], of upload: ExpectedUpload) async throws(APIRefusal) -> Int64 {
+        do throws(VolumeError) {
+            return try await api.volumes.receive(part, at: upload.offset, for: upload.job)
+        } catch {
+            if case .wrongOffset(let expected) = error.kind { throw Self.wrongOffset(upload.offset, expected: expected) }
+            throw APIRefusal(error)
+        }
+    }
+
+    private static func headers(of upload: ExpectedUpload) -> [APIReply.Header] {
+        [
+            APIReply.Header(ResumableUpload.versionHeader, ResumableUpload.version),
+            APIReply.Header(ResumableUpload.offsetHeader, String(upload.offset)),
+            APIReply.Header(ResumableUpload.lengthHeader, String(upload.length)),
+        ]
+    }
+
+    /// Refuses other versions of the protocol. People who look at an upload send none.
+    private static func checkProtocol(of request: APIRequest) throws(APIRefusal) {
+        guard let version = request.headers[ResumableUpload.versionHeader.lowercased()], version != ResumableUpload.version else { return }
+        throw APIRefusal(
+            .preconditionFailed, cause: "This server does not support version \(APIRefusal.shown(version)) of the tus upload protocol.",
+            remedy: "Use version \(ResumableUpload.version).")
+    }
+
+    // MARK: Finding
+
+    /// Finds the upload of a request, and the number of its bytes that have arrived.
+    ///
+    /// - Throws: a refusal with the address of the right server, if another one receives it.
+    private func expectedUpload(_ request: APIRequest, looks: Int = APILimits.uploadLooks) async throws(APIRefusal) -> (
+        ExpectedUpload, Reading<ExpectedUpload>
+    ) {
+        let id = request.parameter("id")
+        let read = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in
+            // A tus client asks once more after the last byte.
+            if let (task, volume) = try state.completeUpload(atPath: id) {
+                return ExpectedUpload(job: task, volume: volume.name, length: volume.uploadBytes, offset: volume.uploadBytes)
+            }
+            let (job, volume, length) = try state.upload(atPath: id)
+            guard request.usable.sees(owner: volume.owner, group: volume.group) else {
+                throw APIRefusal(
+                    .forbidden, cause: "This account is not allowed to change the \(volume.nounAndName).",
+                    remedy: ConsoleHandlers.remedyOfForbidden)
+            }
+            guard let server = job.server else { throw Self.withoutServer(job.id, cause: state.task(job.id)?.cause ?? "") }
+            guard server == context.answeredBy else {
+                throw .elsewhere(state.server(server), request.path, "Server \(state.name(of: server)) handles this upload.")
+            }
+            return ExpectedUpload(job: job.id, volume: volume.name, length: length, offset: 0)
+        }
+        var upload = read.document
+        guard upload.offset < upload.length else { return (upload, read) }
+        if let offset = await api.volumes.received(for: upload.job) {
+            upload.offset = offset
+            return (upload, read)
+        }
+        // The agent may have learned of a new upload only milliseconds ago, or may be reporting its end.
+        do { try await Task.sleep(for: APILimits.uploadPause) } catch { throw Self.uploadNotReady }
+        guard looks > 1 else { throw Self.uploadNotReady }
+        return try await expectedUpload(request, looks: looks - 1)
+    }
+
+    private static var uploadNotReady: APIRefusal {
+        uploadNotReady("This server is not ready to receive the upload yet.", remedy: "Try again.")
+    }
+
+    static func withoutServer(_ task: TaskID, cause: String) -> APIRefusal {
+        uploadNotReady(
+            "The pool cannot receive the file for task \(task) yet. \(cause)", remedy: "Send the file again when a server is available.")
+    }
+
+    private static func uploadNotReady(_ cause: String, remedy: String) -> APIRefusal {
+        var refusal = APIRefusal(.notReady, cause: APIRefusal.sentence(cause), remedy: remedy)
+        refusal.retryAfterSeconds = APILimits.retryAfterSeconds
+        return refusal
+    }
+
+    // MARK: Refusals
+
+    static func wrongOffset(_ offset: Int64, expected: Int64) -> APIRefusal {
+        APIRefusal(
+            .conflict, cause: "The server has received \(expected) bytes of the file, but this request starts at byte \(offset).",
+            remedy: "Continue at byte \(expected).")
+    }
+
+    static func tooLong(_ length: Int64) -> APIRefusal {
+        APIRefusal(
+            .tooLarge, cause: "The file is larger than the \(length) bytes that were declared when the upload began.",
+            remedy: "Cancel the upload's task, then upload the file again.")
+    }
+
+    static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
+        APIRefusal(
+            .gone, cause: "The upload (task \(task)) has already ended\(state == .failed ? " with an error" : "").",
+            remedy: cause.isEmpty ? "To see whether the file is complete, send GET /v1/volumes." : cause)
+    }
+
+    /// Takes a seat for a request that sends a part of a file, because each one needs memory.
+    private func keepUploadPermit(for caller: Caller) async throws(APIRefusal) -> ConcurrencyLimit.Ticket {
+        let ticket = try await callers.keepPermit(
+            among: api.uploadLimit, for: caller, "uploads", remedy: "Wait until one of the uploads has finished, then try again.")
+        _ = await api.uploadLimit.take(ticket)
+        return ticket
+    }
+}
+
+extension PoolView {
+    /// Nil unless the path names an upload that has succeeded.
+    fileprivate func completeUpload(atPath text: String) throws(APIRefusal) -> (TaskID, Volume)? {
+        let task = try task(atPath: text)
+        guard task.state == .done, task.kind == .createVolume, case .volume(let id) = task.subject, let volume = volume(id),
+            volume.uploadBytes > 0
+        else { return nil }
+        return (task.id, volume)
+    }
+
+    /// Finds the upload that a path names by its task.
+    fileprivate func upload(atPath text: String) throws(APIRefusal) -> (StorageJob, Volume, length: Int64) {
+        let task = try task(atPath: text)
+        if let job = storageJob(task.id), case .make(let id, .upload(let length, _)) = job.subject, let volume = volume(id) {
+            return (job, volume, length)
+        }
+        guard task.state.hasEnded else {
+            throw APIRefusal(
+                .notFound, cause: "Task \(task.id) is not an upload.",
+                remedy:
+                    """
+                    To find the upload URL of a disk or an ISO file, send GET /v1/volumes/{name} and read the field `uploadTo`.
+                    """
+            )
+        }
+        throw UploadHandlers.endedUpload(task.id, task.state, cause: task.cause)
+    }
+}
+
+extension APIRefusal {
+    /// The refusal with the address of a server that can answer.
+    static func elsewhere(_ server: Server?, _ path: String, _ cause: String) -> APIRefusal {
+        let address = server.map { "https://\($0.apiAddress)\(path)" }
+        var refusal = APIRefusal(.elsewhere, cause: cause, remedy: "Send the request to \(address ?? "that server").")
+        refusal.location = address
+        return refusal
+    }
+
+    init(_ error: VolumeError) {
+        let parts = error.message.split(separator: ". ", maxSplits: 1).map(String.init)
+        let kind: ProblemKind =
+            switch error.kind {
+            case .unknownUpload: .gone
+            case .wrongOffset: .conflict
+            case .full, .other: .storageUnavailable
+            }
+        self.init(kind, cause: APIRefusal.sentence(parts.first ?? error.message), remedy: parts.count > 1 ? parts[1] : "")
+    }
+}
