@@ -11,9 +11,12 @@ import argparse, http.client, json, os, re, shutil, signal, ssl, statistics, sub
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TICKS = os.sysconf("SC_CLK_TCK")
+# The machines that are changed in turns. Of two changes of one vm.cfg at the same time, the pool refuses one.
+MACHINES = 500
 
 # Name, operation, number of clients, whether the requests go to a member that is not the master.
 CASES = [
+    ("changes of a machine, 64 clients", "change", 64, False),
     ("durable writes, 64 clients", "put", 64, False),
     ("durable writes, 1 client", "put", 1, False),
     ("linearizable reads, 64 clients", "get", 64, False),
@@ -215,7 +218,8 @@ def run(system, operation, clients, is_other, seconds):
     command = ["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "--timeout", "5s", "--latency", "-s", f"{HERE}/requests.lua", system.url(is_other),
                "--", system.name, operation]
     before, all_before, began = sum(map(processor_seconds, system.pids())), busy_seconds(), time.monotonic()
-    client = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=os.environ | {"TOKEN": system.token})
+    client = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              env=os.environ | {"TOKEN": system.token, "MACHINES": str(MACHINES)})
     output = client.stdout.read()
     usage = os.wait4(client.pid, 0)[2]
     client.returncode = 0
@@ -300,10 +304,14 @@ def main():
     folder, systems = tempfile.mkdtemp(prefix="ovm-bench-"), []
     try:
         systems.append(Pool(program, folder))
+        client = Client(systems[0])
+        for number in range(MACHINES):
+            client.send("POST", "/v1/vms", {"configuration": f"name = 'm{number}'\nmemory = 64\n"})
+        client.close()
         if options.peers:
             systems.append(Etcd(folder))
         rows = measure(systems, options)
-        writes = {system.name: sum(row["requests"] for row in rows if row["system"] == system.name and "writes" in row["case"]) for system in systems}
+        writes = {system.name: sum(row["requests"] for row in rows if row["system"] == system.name and "reads" not in row["case"]) for system in systems}
         memory = {system.name: {"mebibytes": [resident_mebibytes(pid) for pid in system.pids()], "writes": int(writes[system.name] * options.repeats)}
                   for system in systems}
         show(rows, memory, options.peers)

@@ -1,7 +1,8 @@
 -- requests.lua: the requests that wrk sends. Usage: wrk -t1 -c64 -d5s --latency -s requests.lua URL -- KIND OPERATION
 --
--- KIND is `ovm` or `etcd`. OPERATION is `put` (a durable write), `get` (a linearizable read) or `stale` (a read of the server's own state).
--- Variables in the environment: TOKEN of an ovm account, VALUE_BYTES (200), KEYS (1000).
+-- KIND is `ovm` or `etcd`. OPERATION is `put` (a durable write), `get` (a linearizable read), `stale` (a read of the server's own state)
+-- or `change` (a new description for one of the machines m0, m1, ...; for etcd a put).
+-- Variables in the environment: TOKEN of an ovm account, VALUE_BYTES (200), KEYS (1000), MACHINES (500).
 -- All requests are prepared before the first one is sent, so the client needs little time for each.
 local function base64(text)
   local digits = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
@@ -22,6 +23,9 @@ local kinds = {
   ovm = {
     headers = { ['Content-Type'] = 'application/json', ['Authorization'] = 'Bearer ' .. (os.getenv('TOKEN') or '') },
     put = function(key, value) return 'PUT', '/v1/vms/bench/tags/' .. key, '"' .. value .. '"' end,
+    change = function(_, value, number)
+      return 'PATCH', '/v1/vms/m' .. number % tonumber(os.getenv('MACHINES') or 500), '{"description":"' .. value .. '"}'
+    end,
     get = function(key) return 'GET', '/v1/vms/bench/tags/' .. key end,
     stale = function(key) return 'GET', '/v1/vms/bench/tags/' .. key .. '?consistency=stale' end,
   },
@@ -32,6 +36,7 @@ local kinds = {
     stale = function(key) return 'POST', '/v3/kv/range', '{"key":"' .. base64(key) .. '","serializable":true}' end,
   },
 }
+kinds.etcd.change = kinds.etcd.put
 
 local requests, position = {}, 0
 
@@ -42,7 +47,7 @@ function init(arguments)
   for number = 1, keys do
     local value = {}
     for i = 1, bytes do value[i] = string.char(math.random(97, 122)) end
-    local method, path, body = kind[arguments[2]](string.format('bench/%05d', number), table.concat(value))
+    local method, path, body = kind[arguments[2]](string.format('bench/%05d', number), table.concat(value), number)
     requests[number] = wrk.format(method, path, kind.headers, body)
   end
 end

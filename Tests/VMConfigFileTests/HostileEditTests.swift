@@ -42,13 +42,13 @@ struct HostileEditTests {
             ("name = 'a' # \\", "name = 'a' # \\\nboot = \"d\"\n"),
         ])
     func bytes(_ text: String, _ expected: String) throws {
-        #expect(try DomainConfigurationText.setting([ValueEdit("boot", .text("d"))], in: text) == expected)
+        #expect(try DomainConfigurationText.parse(text, file: "vm.cfg").setting([ValueEdit("boot", .text("d"))]) == expected)
     }
 
     @Test("a result with other assignments than the intended ones is refused", arguments: ["kernel = '/k'; boot", "# boot"])
     func refuses(_ key: String) {
         #expect(throws: DomainConfigurationError.self) {
-            try DomainConfigurationText.setting([ValueEdit(key, .text("d"))], in: "name = 'a'\n")
+            try DomainConfigurationText.parse("name = 'a'\n", file: "vm.cfg").setting([ValueEdit(key, .text("d"))])
         }
     }
 
@@ -56,7 +56,9 @@ struct HostileEditTests {
     func manyMarks() throws {
         let marks = String(repeating: "#", count: 64_000)
 
-        let edited = try DomainConfigurationText.setting([ValueEdit("extra", .text("x"))], in: "name = 'a'\nextra = '\(marks)' \(marks)\n")
+        let edited = try DomainConfigurationText.parse("name = 'a'\nextra = '\(marks)' \(marks)\n", file: "vm.cfg").setting([
+            ValueEdit("extra", .text("x"))
+        ])
 
         #expect(edited == "name = 'a'\nextra = \"x\" \(marks)\n")
     }
@@ -80,7 +82,7 @@ struct HostileEditTests {
             accepted += 1
             let (key, value) = (Bool.random(using: &generator) ? "root" : "extra", piece())
 
-            var after = try read(DomainConfigurationText.setting([ValueEdit(key, .text(value))], in: text)).settings
+            var after = try read(DomainConfigurationText.parse(text, file: "vm.cfg").setting([ValueEdit(key, .text(value))])).settings
 
             var expected = before.settings
             if key == "root" { expected.rootDevice = value } else { expected.extraArguments = value }

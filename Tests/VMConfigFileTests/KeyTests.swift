@@ -35,6 +35,17 @@ struct KeyTests {
         #expect(again.settings == configuration.settings && again.assignments.map(\.key) == configuration.settings.keyOrder)
     }
 
+    @Test("the order of the keys is that of the canonical text, also with keys that have no value", arguments: ["None", "''"])
+    func orderWithoutValues(_ nothing: String) throws {
+        let texts = ["builder", "type", "uuid", "kernel", "boot", "on_crash", "disk", "vif", "OVM_high_availability", "OVM_os_type", "vnc"]
+        for key in texts + (nothing == "None" ? ["memory", "maxmem", "vcpus", "maxvcpus"] : []) {
+            let read = try DomainConfigurationText.parse("\(key) = \(nothing)\nname = 't'\nbuilder = 'hvm'\n", file: "t.cfg")
+
+            let written = try DomainConfigurationText.parse(read.canonicalText(), file: "t.cfg")
+            #expect(written.assignments.map(\.key) == read.settings.keyOrder, "\(key)")
+        }
+    }
+
     @Test(
         "a key that only xm reads is kept, with a warning at the key's position",
         arguments: [

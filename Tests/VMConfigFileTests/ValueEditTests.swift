@@ -14,7 +14,7 @@ struct ValueEditTests {
 
     @Test("a value changes in its own line, and everything else stays")
     func replaces() throws {
-        let edited = try DomainConfigurationText.setting([ValueEdit("memory", .number(1_024))], in: text)
+        let edited = try DomainConfigurationText.parse(text, file: "vm.cfg").setting([ValueEdit("memory", .number(1_024))])
 
         #expect(edited == text.replacing("memory = 512  # MiB", with: "memory = 1024  # MiB"))
     }
@@ -22,8 +22,8 @@ struct ValueEditTests {
     @Test("a key that shares its line changes there, and a missing key gets a new line at the end")
     func appends() throws {
         let edits = [ValueEdit("boot", .text("dc")), ValueEdit("on_crash", .text("restart"))]
-        let edited = try DomainConfigurationText.setting(edits, in: text)
-        let again = try DomainConfigurationText.setting([ValueEdit("boot", .text("n"))], in: edited)
+        let edited = try DomainConfigurationText.parse(text, file: "vm.cfg").setting(edits)
+        let again = try DomainConfigurationText.parse(edited, file: "vm.cfg").setting([ValueEdit("boot", .text("n"))])
 
         #expect(edited == text.replacing("boot = \"c\"", with: "boot = \"dc\"") + "\non_crash = \"restart\"\n")
         #expect(try DomainConfigurationText.parse(edited, file: "").settings.boot == "dc")

@@ -2,12 +2,16 @@
 package struct DomainConfiguration: Hashable, Sendable {
     /// The file's name as the caller gave it.
     package let file: String
+    /// The text that was read.
+    package let text: String
     /// Every assignment in the order of the text, including those that a later one replaced.
     package let assignments: [ConfigurationAssignment]
+    /// The bytes of each assignment in `text`, from the start of its key to the end of its value.
+    let ranges: [Range<Int>]
     /// The meaning of the assignments.
     package let settings: DomainSettings
     /// Warnings about accepted parts that an operator should check, in the order of the text.
-    package let warnings: [ConfigurationWarning]
+    package private(set) var warnings: [ConfigurationWarning]
 
     /// Returns the same configuration with more warnings, for example from a hypervisor. At most ``ConfigurationLimits/warnings`` of them
     /// are listed. The rest are counted.
@@ -27,7 +31,9 @@ package struct DomainConfiguration: Hashable, Sendable {
         let all = (own + collector.inOrder()).enumerated().sorted { left, right in
             (left.element.line, left.element.column, left.offset) < (right.element.line, right.element.column, right.offset)
         }
-        return DomainConfiguration(file: file, assignments: assignments, settings: settings, warnings: all.map(\.element))
+        var result = self
+        result.warnings = all.map(\.element)
+        return result
     }
 }
 
@@ -38,7 +44,8 @@ package enum DomainConfigurationText {
     /// - Parameter file: the file's name in messages.
     /// - Throws: the first mistake, with its position.
     package static func parse(_ text: String, file: String) throws(DomainConfigurationError) -> DomainConfiguration {
-        try parse(bytes: Array(text.utf8.prefix(ConfigurationLimits.textBytes + 1)), file: file)
+        let isTooLong = text.utf8.count > ConfigurationLimits.textBytes
+        return try parse(bytes: isTooLong ? Array(text.utf8.prefix(ConfigurationLimits.textBytes + 1)) : Array(text.utf8), file: file)
     }
 
     /// Reads the bytes of a file, which must be UTF-8.
@@ -52,9 +59,9 @@ package enum DomainConfigurationText {
                 file: file, at: start, cause: "The file is larger than \(ConfigurationLimits.textBytes >> 20) MiB.",
                 remedy: "Check that you chose the right file, or shorten it.")
         }
-        if let position = positionOfInvalidByte(in: bytes) {
+        guard let text = String(validating: bytes, as: UTF8.self) else {
             throw DomainConfigurationError(
-                file: file, at: position, cause: "The file is not in UTF-8.",
+                file: file, at: positionOfInvalidByte(in: bytes), cause: "The file is not in UTF-8.",
                 remedy: "Convert it, for example with `iconv -f LATIN1 -t UTF-8`.")
         }
         var parser = ConfigurationParser(bytes, file: file)
@@ -62,7 +69,8 @@ package enum DomainConfigurationText {
         var interpreter = DomainInterpreter(file: file, end: parser.scanner.position, warnings: parser.warnings)
         let settings = try interpreter.interpret(assignments)
         return DomainConfiguration(
-            file: file, assignments: assignments, settings: settings, warnings: interpreter.warnings.inOrder())
+            file: file, text: text, assignments: assignments, ranges: parser.ranges, settings: settings,
+            warnings: interpreter.warnings.inOrder())
     }
 
     /// Returns the number of steps over bytes that the grammar needs to read or refuse `bytes`. This cost is the same on every machine.
@@ -77,8 +85,7 @@ package enum DomainConfigurationText {
         return parser.scanner.steps
     }
 
-    private static func positionOfInvalidByte(in bytes: [UInt8]) -> SourcePosition? {
-        guard String(validating: bytes, as: UTF8.self) == nil else { return nil }
+    private static func positionOfInvalidByte(in bytes: [UInt8]) -> SourcePosition {
         var scanner = TextScanner(bytes)
         var parser = Unicode.UTF8.ForwardParser()
         var iterator = bytes[scanner.index...].makeIterator()

@@ -3,18 +3,16 @@
 /// Only the parser knows where a string or a comment ends. An editor of lines can move the end of a string, so that a comment of a user
 /// becomes settings that nobody has reviewed.
 struct AssignmentEditor {
-    static let file = "vm.cfg"
+    private static let file = "vm.cfg"
 
     private let bytes: [UInt8]
     private let assignments: [ConfigurationAssignment]
     private let ranges: [Range<Int>]
 
-    /// - Throws: the first mistake in the grammar of `text`.
-    init(_ text: String) throws(DomainConfigurationError) {
-        bytes = Array(text.utf8)
-        var parser = ConfigurationParser(bytes, file: Self.file)
-        assignments = try parser.parseAssignments()
-        ranges = parser.ranges
+    init(_ configuration: DomainConfiguration) {
+        bytes = Array(configuration.text.utf8)
+        assignments = configuration.assignments
+        ranges = configuration.ranges
     }
 
     /// Returns the edited text. Of several edits of one key, the last one counts.
@@ -38,9 +36,8 @@ struct AssignmentEditor {
             result += "\(edit.text)\n".utf8
             expected.append(edit.assignment)
         }
-        let text = String(decoding: result, as: UTF8.self)
-        try Self.check(text, has: expected)
-        return text
+        try Self.check(result, has: expected)
+        return String(decoding: result, as: UTF8.self)
     }
 
     private static func endLine(_ bytes: inout [UInt8]) {
@@ -50,8 +47,9 @@ struct AssignmentEditor {
     }
 
     /// Reads the new text back. The settings follow from the assignments alone, so equal assignments prove that nothing else has changed.
-    private static func check(_ text: String, has expected: [ConfigurationAssignment]) throws(DomainConfigurationError) {
-        let isSame = try AssignmentEditor(text).assignments.elementsEqual(expected) {
+    private static func check(_ text: [UInt8], has expected: [ConfigurationAssignment]) throws(DomainConfigurationError) {
+        var parser = ConfigurationParser(text, file: file)
+        let isSame = try parser.parseAssignments().elementsEqual(expected) {
             $0.key == $1.key && $0.operation == $1.operation && $0.value.isSame(as: $1.value)
         }
         guard !isSame else { return }

@@ -29,27 +29,19 @@ package struct KeptValues: Hashable, Sendable {
     }
 }
 
-extension DomainConfigurationText {
+extension DomainConfiguration {
     /// Returns the text with other values for some keys. All other assignments and the comments between them stay.
     ///
     /// If the last assignment of a key is `=`, it gets the new value. Otherwise a line is added at the end, because the last assignment
     /// counts. The caller must still read the result, because a new value may not fit the others.
     ///
-    /// - Throws: the first mistake in `text`, or a refusal if the result would differ in anything but the edited keys.
-    package static func setting(_ edits: [ValueEdit], in text: String) throws(DomainConfigurationError) -> String {
-        guard !edits.isEmpty else { return text }
-        _ = try parse(text, file: AssignmentEditor.file)
-        return try AssignmentEditor(text).applying(edits)
+    /// - Throws: a refusal if the result would differ in anything but the edited keys.
+    package func setting(_ edits: [ValueEdit]) throws(DomainConfigurationError) -> String {
+        edits.isEmpty ? text : try AssignmentEditor(self).applying(edits)
     }
 
-    /// Returns the text with the values that the pool keeps beside it. A machine that is created from this text is the same one for its
-    /// guest: the UUID and the MAC addresses stay.
-    ///
-    /// - Throws: the first mistake in `text`.
-    package static func present(_ text: String, with kept: KeptValues) throws(DomainConfigurationError) -> String {
-        let configuration = try parse(text, file: "vm.cfg")
-        let settings = configuration.settings
-        let given = Set(configuration.assignments.map(\.key))
+    /// Returns the edits that write the values which the pool keeps beside the text. None if the text has them all.
+    package func edits(for kept: KeptValues) -> [ValueEdit] {
         var edits: [ValueEdit] = []
         if let uuid = kept.uuid, settings.uuid != uuid { edits.append(ValueEdit("uuid", .text(uuid))) }
         let amounts = [
@@ -62,7 +54,7 @@ extension DomainConfigurationText {
         for (key, former, value, maximumKey, formerMaximum, maximum) in amounts {
             if former != value { edits.append(ValueEdit(key, .number(value))) }
             // Without its key, the maximum is the value at the start.
-            let isNeeded = given.contains(maximumKey) ? formerMaximum != maximum : maximum != value
+            let isNeeded = assignments.contains { $0.key == maximumKey } ? formerMaximum != maximum : maximum != value
             if isNeeded { edits.append(ValueEdit(maximumKey, .number(maximum))) }
         }
         var complete = settings
@@ -70,7 +62,18 @@ extension DomainConfigurationText {
         if complete.interfaces != settings.interfaces {
             edits.append(ValueEdit("vif", .list(complete.interfaces.map { .text($0.canonicalText) })))
         }
-        return edits.isEmpty ? text : try AssignmentEditor(text).applying(edits)
+        return edits
+    }
+}
+
+extension DomainConfigurationText {
+    /// Returns the text with the values that the pool keeps beside it. A machine that is created from this text is the same one for its
+    /// guest: the UUID and the MAC addresses stay.
+    ///
+    /// - Throws: the first mistake in `text`.
+    package static func present(_ text: String, with kept: KeptValues) throws(DomainConfigurationError) -> String {
+        let configuration = try parse(text, file: "vm.cfg")
+        return try configuration.setting(configuration.edits(for: kept))
     }
 }
 

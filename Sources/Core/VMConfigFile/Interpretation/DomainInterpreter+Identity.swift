@@ -4,11 +4,12 @@ extension DomainInterpreter {
             throw refusal(
                 at: end, cause: "The key `name` is missing.", remedy: "Add a line such as name = \"web01\".")
         }
-        let remedy =
+        var remedy: String {
             """
             Use 1 to \(ConfigurationLimits.nameBytes) bytes, without slashes or control characters. The name must not begin or end with a \
             space.
             """
+        }
         guard let name = try text("name") else { throw refusal(at: entry.value.position, cause: "The name is empty.", remedy: remedy) }
         let isOdd =
             name.value.unicodeScalars.contains { $0 == "/" || DisplayText.isUnprintable($0) }
@@ -24,21 +25,18 @@ extension DomainInterpreter {
 
     mutating func readUUID() throws(DomainConfigurationError) -> String? {
         guard let given = try text("uuid") else { return nil }
-        let digits = given.value.utf8.filter { $0 != UInt8(ascii: "-") }
-        let isHexadecimal = digits.allSatisfy { Character(Unicode.Scalar($0)).isHexDigit }
-        let groups = given.value.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false).map(\.count)
-        guard digits.count == 32, isHexadecimal, groups == [8, 4, 4, 4, 12] || groups == [32] else {
+        let (dash, dashPlaces) = (UInt8(ascii: "-"), [8, 13, 18, 23])
+        var text = Array(given.value.utf8)
+        if text.count == 32 { for place in dashPlaces { text.insert(dash, at: place) } }
+        let isValid =
+            text.count == 36 && text.indices.allSatisfy { dashPlaces.contains($0) ? text[$0] == dash : Numeral.digitValue(text[$0]) != nil }
+        guard isValid else {
             throw refusal(
                 at: given.position, cause: "The UUID \(DisplayText.quoted(given.value)) is not valid.",
                 remedy: "Write 32 hexadecimal digits as 8-4-4-4-12, or omit `uuid` to get a new UUID.")
         }
-        let lowercase = String(decoding: digits, as: UTF8.self).lowercased()
-        var result = ""
-        for (index, digit) in lowercase.enumerated() {
-            if [8, 12, 16, 20].contains(index) { result += "-" }
-            result.append(digit)
-        }
-        return result
+        // This bit makes a letter lower case. Digits and the dash have it already.
+        return String(decoding: text.map { $0 | 0x20 }, as: UTF8.self)
     }
 
     /// Reads `type`, or its deprecated form `builder` if there is no `type`.

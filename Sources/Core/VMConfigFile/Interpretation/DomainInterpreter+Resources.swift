@@ -47,7 +47,7 @@ extension DomainInterpreter {
         for event in DomainEvent.allCases {
             guard let given = try text(event.key) else { continue }
             // Old files have underscores instead of xl's dashes.
-            let spelling = String(given.value.map { $0 == "_" ? "-" : $0 })
+            let spelling = String(decoding: given.value.utf8.map { $0 == UInt8(ascii: "_") ? UInt8(ascii: "-") : $0 }, as: UTF8.self)
             guard let action = DomainAction(rawValue: spelling) else {
                 throw refusal(
                     at: given.position, cause: "The key `\(event.key)` cannot be \(DisplayText.quoted(given.value)).",

@@ -6,7 +6,8 @@ struct DomainInterpreter {
     var warnings: WarningCollector
     private var entries: [EffectiveAssignments.Entry] = []
     private var indexByKey: [String: Int] = [:]
-    private var taken: Set<String> = []
+    /// For each entry, whether a field has taken it.
+    private var isTaken: [Bool] = []
 
     init(file: String, end: SourcePosition, warnings: WarningCollector) {
         self.file = file
@@ -16,8 +17,9 @@ struct DomainInterpreter {
 
     /// Interprets all of a text's assignments.
     mutating func interpret(_ assignments: [ConfigurationAssignment]) throws(DomainConfigurationError) -> DomainSettings {
-        entries = try EffectiveAssignments(assignments, file: file, warnings: &warnings).entries
-        for (index, entry) in entries.enumerated() { indexByKey[entry.key] = index }
+        let effective = try EffectiveAssignments(assignments, file: file, warnings: &warnings)
+        (entries, indexByKey) = (effective.entries, effective.indexByKey)
+        isTaken = Array(repeating: false, count: entries.count)
         var settings = DomainSettings(name: try readName())
         settings.uuid = try readUUID()
         settings.domainType = try readDomainType()
@@ -37,17 +39,33 @@ struct DomainInterpreter {
         settings.interfaces = try readInterfaces()
         settings.oracle = try readOracle(settings.domainType)
         settings.others = readOthers()
-        // A deprecated key keeps its position, but gets the name that replaced it.
-        settings.keyOrder = entries.map { $0.key == "builder" ? "type" : $0.key }
-        settings.keyOrder = settings.keyedValues(for: .pool).map(\.key)
+        settings.keyOrder = keyOrder(of: settings)
         return settings
     }
 
+    /// Returns the keys of the canonical text: the given ones that have a value, then those that each text has.
+    private func keyOrder(of settings: DomainSettings) -> [String] {
+        var keys: [String] = []
+        keys.reserveCapacity(entries.count + 3)
+        for entry in entries {
+            switch entry.key {
+            // A deprecated key keeps its position, but gets the name that replaced it.
+            case "builder", "type": if !keys.contains("type") { keys.append("type") }
+            // These keys have a default, so they have a value also after `None`.
+            case "memory", "maxmem", "vcpus", "maxvcpus", "disk", "vif": keys.append(entry.key)
+            case "OVM_high_availability": if settings.oracle.highAvailability != nil { keys.append(entry.key) }
+            default: if entry.value.content != .nothing { keys.append(entry.key) }
+            }
+        }
+        for key in ["type", "memory", "vcpus"] where !keys.contains(key) { keys.append(key) }
+        return keys
+    }
+
     /// The entries that no field took, in order.
-    var untaken: [EffectiveAssignments.Entry] { entries.filter { !taken.contains($0.key) } }
+    var untaken: [EffectiveAssignments.Entry] { entries.indices.filter { !isTaken[$0] }.map { entries[$0] } }
 
     /// Marks `key` as taken without reading its value.
-    mutating func drop(_ key: String) { taken.insert(key) }
+    mutating func drop(_ key: String) { if let index = indexByKey[key] { isTaken[index] = true } }
 }
 
 extension DomainInterpreter {
@@ -64,15 +82,14 @@ extension DomainInterpreter {
     mutating func take(_ key: String) -> EffectiveAssignments.Entry? {
         guard let index = indexByKey[key] else { return nil }
         if case .nothing = entries[index].value.content { return nil }
-        taken.insert(key)
+        isTaken[index] = true
         return entries[index]
     }
 
     /// Returns the string of `key`. A number gives its digits. An empty string counts as missing, and the key stays among those without a
     /// field.
     mutating func text(_ key: String) throws(DomainConfigurationError) -> Located<String>? {
-        if emptyText(key) != nil { return nil }
-        guard let entry = take(key) else { return nil }
+        guard indexByKey[key] != nil, emptyText(key) == nil, let entry = take(key) else { return nil }
         switch entry.value.content {
         case .text(let text): return Located(value: text, position: entry.value.position)
         case .number(let number): return Located(value: String(number), position: entry.value.position)
@@ -95,7 +112,7 @@ extension DomainInterpreter {
         _ key: String, _ range: ClosedRange<Int>, unit: String
     ) throws(DomainConfigurationError) -> Located<Int>? {
         guard let entry = take(key) else { return nil }
-        let remedy = "Write a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)."
+        var remedy: String { "Write a whole number\(unit) from \(range.lowerBound) to \(range.upperBound)." }
         let position = entry.value.position
         switch Self.numeral(of: entry.value) {
         case .integer(let number, let isOctal):

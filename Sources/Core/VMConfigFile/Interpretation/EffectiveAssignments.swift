@@ -9,35 +9,39 @@ struct EffectiveAssignments {
     }
 
     /// In the order in which the keys first appear.
-    let entries: [Entry]
+    private(set) var entries: [Entry] = []
+    /// The position of each key in `entries`.
+    private(set) var indexByKey: [String: Int] = [:]
 
     /// Reads every assignment once, and joins lists once per key. So the time stays linear for a text that has only `+=`.
     init(
         _ assignments: [ConfigurationAssignment], file: String, warnings: inout WarningCollector
     ) throws(DomainConfigurationError) {
-        var order: [String] = []
-        var partsByKey: [String: [ConfigurationAssignment]] = [:]
+        entries.reserveCapacity(assignments.count)
+        indexByKey.reserveCapacity(assignments.count)
+        var appended: [Int: [ConfigurationAssignment]] = [:]
         for assignment in assignments {
-            let earlier = partsByKey[assignment.key]?.last
-            if earlier == nil { order.append(assignment.key) }
-            if assignment.operation == .append, earlier != nil {
-                partsByKey[assignment.key]?.append(assignment)
+            let entry = Entry(key: assignment.key, position: assignment.position, value: assignment.value)
+            guard let index = indexByKey[assignment.key] else {
+                indexByKey[assignment.key] = entries.count
+                entries.append(entry)
                 continue
             }
-            if let earlier {
-                warnings.add(
-                    "The key `\(assignment.key)` is set again. This value replaces the one in line \(earlier.position.line).",
-                    at: assignment.position)
+            if assignment.operation == .append {
+                appended[index, default: []].append(assignment)
+                continue
             }
-            partsByKey[assignment.key] = [assignment]
+            let earlier = appended.removeValue(forKey: index)?.last?.position ?? entries[index].position
+            warnings.add(
+                "The key `\(assignment.key)` is set again. This value replaces the one in line \(earlier.line).", at: assignment.position)
+            entries[index] = entry
         }
-        var entries: [Entry] = []
-        for key in order {
-            guard let parts = partsByKey[key], let first = parts.first else { continue }
-            let value = parts.count == 1 ? first.value : try Self.join(parts, startingWith: first.value, file: file)
-            entries.append(Entry(key: key, position: first.position, value: value))
+        for (index, more) in appended.sorted(by: { $0.key < $1.key }) {
+            let first = entries[index]
+            let parts = [ConfigurationAssignment(key: first.key, operation: .set, value: first.value, at: first.position)] + more
+            let value = try Self.join(parts, startingWith: first.value, file: file)
+            entries[index] = Entry(key: first.key, position: first.position, value: value)
         }
-        self.entries = entries
     }
 
     private static func join(

@@ -15,6 +15,7 @@ extension SettingValue {
     /// Returns `text` in double quotes, with the escapes that xl and Python share.
     private static func quoted(_ text: String, for reader: DomainConfiguration.Reader) -> String {
         var result: [UInt8] = [UInt8(ascii: "\"")]
+        result.reserveCapacity(text.utf8.count + 2)
         for byte in text.utf8 {
             switch byte {
             case UInt8(ascii: "\""), UInt8(ascii: "\\"): result += [UInt8(ascii: "\\"), byte]

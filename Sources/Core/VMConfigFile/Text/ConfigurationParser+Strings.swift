@@ -69,8 +69,15 @@ extension ConfigurationParser {
             if byte == UInt8(ascii: "\\") {
                 try parseEscape(isRaw: isRaw, isUnicode: isUnicode, into: &bytes)
             } else {
-                bytes.append(byte)
+                // Bytes without a meaning are copied together, up to the limit.
+                let start = scanner.index
                 scanner.advance()
+                while let next = scanner.current, next > UInt8(ascii: "\n"), next != quote, next != UInt8(ascii: "\\"),
+                    bytes.count + scanner.index - start < ConfigurationLimits.stringBytes
+                {
+                    scanner.advance()
+                }
+                bytes += scanner.bytes[start..<scanner.index]
             }
         }
         throw refusal(at: position, cause: "The string has no closing quote.", remedy: "Add the quote on the same line.")

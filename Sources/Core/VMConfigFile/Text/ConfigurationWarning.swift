@@ -33,6 +33,7 @@ struct WarningCollector {
 
     /// Returns all warnings in the order of the text. Warnings about the same position keep the order in which they were found.
     func inOrder() -> [ConfigurationWarning] {
+        guard !warnings.isEmpty else { return [] }
         // The index makes the order total, so the sort does not have to be stable.
         var sorted = warnings.enumerated().sorted { left, right in
             (left.element.line, left.element.column, left.offset) < (right.element.line, right.element.column, right.offset)

@@ -47,7 +47,8 @@ enum Numeral: Hashable {
         return isTooLarge ? .kept : .integer(value, isOctal: isOctal)
     }
 
-    private static func digitValue(_ byte: UInt8) -> Int? {
+    /// Returns the value of a hexadecimal digit.
+    static func digitValue(_ byte: UInt8) -> Int? {
         switch byte {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): Int(byte - UInt8(ascii: "0"))
         case UInt8(ascii: "a")...UInt8(ascii: "f"): Int(byte - UInt8(ascii: "a")) + 10

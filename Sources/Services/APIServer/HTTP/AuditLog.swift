@@ -78,16 +78,17 @@ package final class AuditLog: Sendable {
 
     /// Replaces everything except letters, digits and a few harmless characters by percent escapes, and cuts long values.
     static func safe(_ text: String) -> String {
-        var safe = ""
+        var safe: [UInt8] = []
+        safe.reserveCapacity(min(text.utf8.count, APILimits.auditValueBytes))
         for byte in text.utf8.prefix(APILimits.auditValueBytes) {
             switch byte {
             case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"), UInt8(ascii: "0")...UInt8(ascii: "9"),
                 UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"), UInt8(ascii: "/"), UInt8(ascii: ":"), UInt8(ascii: "@"):
-                safe.unicodeScalars.append(Unicode.Scalar(byte))
-            default: safe += PercentText.encode(byte)
+                safe.append(byte)
+            default: safe += PercentText.encode(byte).utf8
             }
         }
-        return safe
+        return String(decoding: safe, as: UTF8.self)
     }
 }
 

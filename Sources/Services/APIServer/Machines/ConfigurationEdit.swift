@@ -16,18 +16,6 @@ enum ConfigurationEdit {
         String(PoolState.digest(ofConfigurationOf: machine), radix: 16)
     }
 
-    /// Returns the vm.cfg with the present memory, virtual CPUs and MAC addresses, which the pool keeps beside the text. Otherwise,
-    /// somebody who edits the text would undo a change of these.
-    ///
-    /// If a newer agent accepted the text and it cannot be read here, the text is unchanged.
-    static func presentText(of machine: VirtualMachine) -> String {
-        do throws(DomainConfigurationError) {
-            return try DomainConfigurationText.present(machine.configuration, with: KeptValues(machine, hasUUID: false))
-        } catch {
-            return machine.configuration
-        }
-    }
-
     static func check(_ wanted: ChangeMachineRequest) throws(APIRefusal) {
         if let count = wanted.maximumMemoryMiB { _ = try RequestValues.memory(count, "maximum memory") }
         if let count = wanted.maximumVirtualCPUs {
@@ -63,19 +51,17 @@ enum ConfigurationEdit {
 
     static func change(
         _ wanted: ChangeMachineRequest, of machine: VirtualMachine, _ review: HypervisorReview
-    ) throws(APIRefusal) -> ConfigurationChange {
-        var text = try edited { () throws(DomainConfigurationError) in
-            try DomainConfigurationText.present(machine.configuration, with: KeptValues(machine))
-        }
-        let former = try MachineReading.parse(text)
+    ) throws(APIRefusal) -> (change: ConfigurationChange, read: DomainConfiguration) {
+        let former = try presentConfiguration(of: machine)
+        var base = former
         if let given = wanted.configuration {
-            try checkIdentity(of: try MachineReading.parse(given).settings, machine, former.settings)
-            text = given
+            base = try MachineReading.parse(given)
+            try checkIdentity(of: base.settings, machine, former.settings)
         }
-        let edits = edits(wanted, of: machine, try MachineReading.parse(text).settings)
-        text = try edited { () throws(DomainConfigurationError) in try DomainConfigurationText.setting(edits, in: text) }
+        let edits = edits(wanted, of: machine, base.settings)
+        let text = try edited { () throws(DomainConfigurationError) in try base.setting(edits) }
         try checkMaximum(wanted, of: machine)
-        let new = try MachineReading.parse(text)
+        let new = edits.isEmpty ? base : try MachineReading.parse(text)
         var settings = new.settings
         settings.writeOutAddresses(machine.requirements.interfaces.map(\.address))
         var requirements = try MachineReading.requirements(settings)
@@ -84,17 +70,24 @@ enum ConfigurationEdit {
         let basis = wanted.configurationVersion.flatMap { UInt64($0, radix: 16) } ?? present
         // With another basis, this text is not the one that an administrator may have approved.
         let approved = basis == present ? former : nil
-        return ConfigurationChange(
+        let change = ConfigurationChange(
             basis: basis, configuration: text, requirements: requirements, keepsDomain: settings.buildsSameDomain(as: former.settings),
             hostSettings: review.hostSettings(of: new, addedTo: approved, byKeys: settings.hostSettings(addedTo: approved?.settings)))
+        return (change, new)
     }
 
     static func presentSettings(of machine: VirtualMachine) throws(APIRefusal) -> DomainSettings {
-        try MachineReading.parse(
-            try edited { () throws(DomainConfigurationError) in
-                try DomainConfigurationText.present(machine.configuration, with: KeptValues(machine))
-            }
-        ).settings
+        try presentConfiguration(of: machine).settings
+    }
+
+    /// Reads the vm.cfg with the values that the pool keeps beside the text.
+    private static func presentConfiguration(of machine: VirtualMachine) throws(APIRefusal) -> DomainConfiguration {
+        let stored = try edited { () throws(DomainConfigurationError) in
+            try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg")
+        }
+        let edits = stored.edits(for: KeptValues(machine))
+        guard !edits.isEmpty else { return stored }
+        return try MachineReading.parse(try edited { () throws(DomainConfigurationError) in try stored.setting(edits) })
     }
 
     /// The name and the UUID of a machine do not change with its vm.cfg.
@@ -146,7 +139,7 @@ enum ConfigurationEdit {
         return edits
     }
 
-    private static func edited(_ edit: () throws(DomainConfigurationError) -> String) throws(APIRefusal) -> String {
+    private static func edited<Value>(_ edit: () throws(DomainConfigurationError) -> Value) throws(APIRefusal) -> Value {
         do throws(DomainConfigurationError) {
             return try edit()
         } catch {

@@ -30,6 +30,8 @@ package struct HypervisorReview: Sendable {
     ///   - keys: the new settings by their keys, if the caller knows them better than a comparison does.
     func hostSettings(of new: DomainConfiguration, addedTo former: DomainConfiguration? = nil, byKeys keys: [String]? = nil) -> [String] {
         let keys = keys ?? new.settings.hostSettings(addedTo: former?.settings)
+        // The hypervisor's plan is costly, and equal domains have equal readers.
+        if let former, new.settings.buildsSameDomain(as: former.settings) { return keys }
         let known = keys + (former.map(rootReaders) ?? [])
         return keys + rootReaders(new).filter { !known.contains($0) }.prefix(8)
     }
@@ -48,22 +50,30 @@ package struct HypervisorReview: Sendable {
 
 extension HypervisorReview {
     /// Creates the complete document of a machine for the caller of a request, with its vm.cfg, its devices and the warnings.
-    func completeDocument(of machine: VirtualMachine, _ state: PoolView, for request: APIRequest) -> MachineDocument {
+    ///
+    /// - Parameter known: a configuration that was just read. It is used if the machine still has this text.
+    func completeDocument(
+        of machine: VirtualMachine, _ state: PoolView, for request: APIRequest, known: DomainConfiguration? = nil
+    ) -> MachineDocument {
         var document = MachineDocument(machine, state, isComplete: true)
-        document.configuration = ConfigurationEdit.presentText(of: machine)
         document.configurationVersion = ConfigurationEdit.configurationVersion(of: machine)
-        if !request.usable.sees(machine) { document.hidePasswords() }
         document.interfaces = machine.requirements.interfaces.compactMap { MachineInterfaceDocument($0) }
         let warnings: [ConfigurationWarning]
         do throws(DomainConfigurationError) {
-            let configuration = try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg")
+            let configuration =
+                if let known, known.text.utf8.elementsEqual(machine.configuration.utf8) { known } else {
+                    try DomainConfigurationText.parse(machine.configuration, file: "vm.cfg")
+                }
             document.disks = configuration.settings.disks.map { MachineDiskDocument($0) }
             document.asksForDisplay = configuration.settings.asksForDisplay
+            // The pool keeps memory, virtual CPUs and MAC addresses beside the text. An edit of the old text would undo their changes.
+            document.configuration = try configuration.setting(configuration.edits(for: KeptValues(machine, hasUUID: false)))
             warnings = self.warnings(for: configuration, of: machine, state)
         } catch {
             // A newer agent accepted this text, but this agent cannot read it.
             warnings = [ConfigurationWarning(line: error.line, column: error.column, message: error.message)]
         }
+        if !request.usable.sees(machine) { document.hidePasswords() }
         document.warnings = warnings.isEmpty ? nil : warnings.map { ConfigurationWarningDocument($0) }
         return document
     }

@@ -62,7 +62,7 @@ struct MachineHandlers: Handlers {
                 + state.sharingWarnings(for: read.configuration, of: machine)
             let warnings = read.configuration.adding(found).warnings
             return MachineCreatedDocument(
-                machine: api.review.completeDocument(of: machine, state, for: request),
+                machine: api.review.completeDocument(of: machine, state, for: request, known: read.configuration),
                 warnings: warnings.map { ConfigurationWarningDocument($0) },
                 task: state.taskMakingDisks(of: machine)?.number ?? state.unsuccessfulTask(of: written))
         }
@@ -81,11 +81,12 @@ struct MachineHandlers: Handlers {
             name: name, memory: memory, virtualCPUs: wanted.virtualCPUs, preferredServers: preferred,
             addedRules: try Self.rules(wanted.addRules ?? []), removedRules: try Self.rules(wanted.removeRules ?? []),
             isForced: wanted.force ?? false,
-            autostart: try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds), configuration: configuration)
+            autostart: try Self.autostart(wanted.autostart, wanted.startOrder, wanted.startDelaySeconds),
+            configuration: configuration?.change)
         let written = try await writes.write(.machine(try References.machine(request), .change(change)), for: request)
         let present = name?.text ?? request.parameter("name")
         let read = try await writes.lookAfter(written, about: .machine(present)) { state, _ throws(APIRefusal) in
-            api.review.completeDocument(of: try state.machine(atPath: present), state, for: request)
+            api.review.completeDocument(of: try state.machine(atPath: present), state, for: request, known: configuration?.read)
         }
         guard case .task(let task) = written.result else { return Reply(read.document, read) }
         return Reply(read.document, read, status: 202, headers: [.location(API.showTask.path(task.description))])
@@ -116,10 +117,10 @@ struct MachineHandlers: Handlers {
         return references
     }
 
-    /// Returns the new configuration that a request asks for. Nil if it leaves the vm.cfg as it is.
+    /// Returns the new configuration that a request asks for, with the reading of its text. Nil if it leaves the vm.cfg as it is.
     private func configurationChange(
         _ wanted: ChangeMachineRequest, _ request: APIRequest
-    ) async throws(APIRefusal) -> ConfigurationChange? {
+    ) async throws(APIRefusal) -> (change: ConfigurationChange, read: DomainConfiguration)? {
         guard wanted.changesConfiguration else { return nil }
         try ConfigurationEdit.check(wanted)
         let name = request.parameter("name")

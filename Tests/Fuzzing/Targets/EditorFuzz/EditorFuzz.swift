@@ -22,7 +22,7 @@ package func fuzzEditor(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
 
 private func check(_ edit: ValueEdit, of text: String, _ before: DomainSettings, _ change: (inout DomainSettings) -> Void) {
     let edited: String
-    do { edited = try DomainConfigurationText.setting([edit], in: text) } catch {
+    do { edited = try DomainConfigurationText.parse(text, file: "vm.cfg").setting([edit]) } catch {
         // A foreign value may be refused. The edit of an accepted text with a plain value must work.
         precondition(edit.key != "uuid", "the edit is refused: \(error.message)")
         return
@@ -43,7 +43,7 @@ private func checkTime(_ text: String) {
     for piece in [String(text.split(separator: "\n").last ?? "#"), text] {
         let long = text + "\n" + String(repeating: piece, count: 60_000 / piece.utf8.count)
         let begun = processorTime()
-        do { _ = try DomainConfigurationText.setting([ValueEdit("memory", .number(64))], in: long) } catch {
+        do { _ = try DomainConfigurationText.parse(long, file: "vm.cfg").setting([ValueEdit("memory", .number(64))]) } catch {
             precondition(!error.cause.isEmpty)
         }
         let taken = processorTime() - begun
