@@ -69,6 +69,8 @@ actor FakePool: PoolGateway {
         return progress
     }
 
+    nonisolated func size(of entry: PoolEntry) -> Int { String(describing: entry.command).utf8.count }
+
     func context() -> AnswerContext {
         AnswerContext(
             answeredBy: ServerID(1),

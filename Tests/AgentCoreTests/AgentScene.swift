@@ -31,8 +31,24 @@ struct AgentScene {
     var isDiskSlow = false
     private var waitingWrites: [RaftWrite] = []
 
-    struct Undecodable: PoolStateDecoding {
-        func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState { throw PoolStateDecodingError(message: "no snapshot") }
+    /// An encoding without WireFormat. Only the commands that tests make too large have a length.
+    struct Coding: PoolCoding {
+        /// The state of the only snapshot.
+        var state: PoolState?
+        let newestFormat = 1
+
+        func bytes(of entry: PoolEntry) -> [UInt8] {
+            switch entry.command {
+            case .createMachine, .serverFacts: Array(String(describing: entry.command).utf8)
+            default: []
+            }
+        }
+        func bytes(of entry: RaftEntry) -> [UInt8] { [] }
+        func bytes(of parts: PoolStateParts) -> [UInt8] { Array(String(parts.hashValue).utf8) }
+        func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState {
+            guard let state else { throw PoolStateDecodingError(message: "no snapshot") }
+            return state
+        }
     }
 
     static func digest(_ byte: UInt8) throws -> SHA256Digest { try #require(SHA256Digest(bytes: Array(repeating: byte, count: 32))) }
@@ -58,7 +74,7 @@ struct AgentScene {
     /// Starts the agent with a disk. `run` is the number of this run.
     init(
         disk: RaftStoredState, run: UInt64, boot: UniqueIdentifier = AgentScene.boot, hardware: UInt64? = nil,
-        decoder: any PoolStateDecoding = Undecodable(), restorer: DomainRestorer? = nil, settings: AgentSettings = AgentSettings()
+        coder: Coding = Coding(), restorer: DomainRestorer? = nil, settings: AgentSettings = AgentSettings()
     ) throws {
         self.disk = disk
         core = try Agent(
@@ -66,7 +82,7 @@ struct AgentScene {
                 pool: Self.pool, server: ServerID(1), storage: Self.storage,
                 hardware: hardware.map { UniqueIdentifier(high: 4, low: $0) }, boot: boot, run: UniqueIdentifier(high: 9, low: run),
                 version: "test"), settings: settings,
-            stored: StoredPool(disk, decoder: decoder, entriesInMemory: settings.raft.entriesInMemory), decoder: decoder, initialPeers: [],
+            stored: StoredPool(disk, decoder: coder, entriesInMemory: settings.raft.entriesInMemory), coder: coder, initialPeers: [],
             facts: Self.facts, restorer: restorer, seed: 7, now: AgentTime(monotonic: time, wall: PoolTime(milliseconds: 1_000)))
         carry(core.start())
     }
@@ -86,6 +102,8 @@ struct AgentScene {
                 if !isDiskSlow { completeWrite() }
             } else if case .readEntries(let first, let last) = effect {
                 step(.entriesRead(from: first, disk.entries.filter { $0.index >= first && $0.index <= last }))
+            } else if case .computeDigest(let state) = effect {
+                step(.digestComputed(index: state.index, digest: core.coder.digest(of: state)))
             } else {
                 if case .listDomains = effect { mayAwaitListing = true }
                 effects.append(effect)

@@ -7,12 +7,6 @@ import Testing
 /// After a restart, an agent has the state of its last snapshot. Later entries are in its log, or only in the leader's log.
 @Suite("An agent opens its session after it has applied what was committed at its start")
 struct CatchUpTests {
-    /// Returns the state of the only snapshot.
-    private struct Decoder: PoolStateDecoding {
-        let state: PoolState
-        func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState { state }
-    }
-
     private static let boot = UniqueIdentifier(high: 3, low: 4)
 
     /// The disk of `scene`. A snapshot replaces the entries that `former` had applied.
@@ -41,7 +35,7 @@ struct CatchUpTests {
         let machine = try booted.startMachine()
 
         var restarted = try AgentScene(
-            disk: try Self.compacted(booted, behind: former), run: 3, boot: Self.boot, decoder: Decoder(state: former.core.state))
+            disk: try Self.compacted(booted, behind: former), run: 3, boot: Self.boot, coder: .init(state: former.core.state))
         restarted.domains = [restarted.domain(machine, .running)]
         restarted.answerListings()
         restarted.elapse(.seconds(5))

@@ -46,7 +46,7 @@ struct DigestTests {
         var scene = try follower(voters: [1, 2, 3])
         follow(upTo: 1_000, in: &scene)
         try #require(scene.core.state.appliedIndex == LogIndex(1_000))
-        return scene.core.state.digest
+        return scene.core.coder.digest(of: ComparedState(scene.core.state))
     }
 
     private func notices(_ scene: AgentScene) -> [String] {

@@ -39,7 +39,7 @@ struct PoolRecoveryTests {
     @Test("the server leads alone, with all that its disk has, and an event says which servers were left out")
     func leadsAlone() throws {
         let disk = try Self.disk()
-        let recovery = try PoolRecovery(of: disk, on: ServerID(1), decoder: AgentScene.Undecodable())
+        let recovery = try PoolRecovery(of: disk, on: ServerID(1), coder: AgentScene.Coding())
         let write = recovery.write(at: PoolTime(milliseconds: 6_000), reason: "fire")
 
         var before = try AgentScene(disk: disk, run: 8)
@@ -63,13 +63,13 @@ struct PoolRecoveryTests {
         let alone = try ReconciliationTests.serving().disk
 
         #expect(throws: PoolRecoveryRefusal.onlyVoter) {
-            try PoolRecovery(of: alone, on: ServerID(1), decoder: AgentScene.Undecodable())
+            try PoolRecovery(of: alone, on: ServerID(1), coder: AgentScene.Coding())
         }
         #expect(throws: PoolRecoveryRefusal.notAMember) {
-            try PoolRecovery(of: alone, on: Self.two, decoder: AgentScene.Undecodable())
+            try PoolRecovery(of: alone, on: Self.two, coder: AgentScene.Coding())
         }
         #expect(throws: PoolRecoveryRefusal.notAMember) {
-            try PoolRecovery(of: .empty, on: ServerID(1), decoder: AgentScene.Undecodable())
+            try PoolRecovery(of: .empty, on: ServerID(1), coder: AgentScene.Coding())
         }
     }
 }

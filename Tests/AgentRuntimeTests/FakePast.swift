@@ -92,8 +92,13 @@ actor FakePast: PastPort {
 }
 
 /// Returns a stored state. The only byte of the snapshot is its index.
-struct FakeDecoder: PoolStateDecoding {
+struct FakeDecoder: PoolCoding {
     let states: [PoolState]
+    let newestFormat = 1
+
+    func bytes(of entry: PoolEntry) -> [UInt8] { [] }
+    func bytes(of entry: RaftEntry) -> [UInt8] { [] }
+    func bytes(of parts: PoolStateParts) -> [UInt8] { [] }
 
     func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState {
         guard let index = data.first.map(Int.init), states.indices.contains(index) else {

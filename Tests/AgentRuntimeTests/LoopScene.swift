@@ -32,7 +32,7 @@ struct LoopScene {
                 run: UniqueIdentifier(high: 9, low: 9),
                 version: "test"), settings: settings,
             stored: StoredPool(stored, decoder: FakeDecoder(states: []), entriesInMemory: settings.raft.entriesInMemory),
-            decoder: FakeDecoder(states: []), initialPeers: [],
+            coder: FakeDecoder(states: []), initialPeers: [],
             facts: FakeHypervisor.serverFacts, seed: 7, now: clock.now())
         let ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: peers, transfers: transfers, clock: clock,

@@ -33,8 +33,8 @@ struct PoolReplayTests {
         for first in Int(stateSnapshots.first ?? 1)..<states.count {
             for last in first..<states.count {
                 let span = try await replay.span(from: LogIndex(UInt64(first)), through: LogIndex(UInt64(last)))
-                #expect(span.before.digest == states[first].digest, "\(first)..\(last)")
-                #expect(span.after.digest == states[last].digest, "\(first)..\(last)")
+                #expect(span.before.parts == states[first].parts, "\(first)..\(last)")
+                #expect(span.after.parts == states[last].parts, "\(first)..\(last)")
             }
         }
     }
@@ -59,7 +59,7 @@ struct PoolReplayTests {
 
         await past.replaceLastEntry()
 
-        #expect(try await replay.span(from: LogIndex(11), through: LogIndex(11)).after.digest == expected.digest)
+        #expect(try await replay.span(from: LogIndex(11), through: LogIndex(11)).after.parts == expected.parts)
     }
 
     @Test("a step back begins at the nearest checkpoint, and a long jump at a snapshot")

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The digests that agents compare (hazard B20)")
 struct DigestRoundTests {
-    @Test("each machine of a large pool is in one of the rounds, and each round of a small pool has all", arguments: [(10, 3), (2_001, 1)])
+    @Test("each machine of a large pool is in one of the rounds, and each round of a small pool has all", arguments: [(10, 3), (501, 1)])
     func coversEachMachine(count: Int, expected: Int) throws {
         var scene = try PoolScene(servers: 1)
         for number in 1...count { scene.apply(.createMachine(try PoolScene.definition("m\(number)"))) }
@@ -15,7 +15,9 @@ struct DigestRoundTests {
             parts.machines[position].isLocked = true
             let wrong = try PoolState(restoring: parts)
 
-            let differences = (UInt64(7)...9).count { wrong.digest(inRound: $0) != scene.state.digest(inRound: $0) }
+            let differences = (UInt64(7)...9).count {
+                ComparedState(wrong, round: $0).digestInProcess != ComparedState(scene.state, round: $0).digestInProcess
+            }
             #expect(differences == expected)
         }
     }

@@ -236,17 +236,4 @@ struct DiskTests {
         #expect(storage(PoolScene.one) == .identified(StorageScene.identity.description))
         #expect(storage(PoolScene.one) == storage(PoolScene.two) && storage(PoolScene.three) != storage(PoolScene.one))
     }
-
-    @Test("the declarations of shared storage in an old state are kept, and have no effect")
-    func keepsOldDeclarations() throws {
-        var scene = try PoolScene(servers: 2)
-        for server in [PoolScene.one, PoolScene.two] { scene.open(server, facts: PoolScene.facts(root: false)) }
-        let one = try Self.machine("one", "/OVS/san/a", in: &scene)
-
-        scene.apply(.changeSettings(PoolSettingsChange(sharedPaths: ["/OVS//san/"])))
-
-        #expect(scene.state.settings.sharedPaths == ["/OVS/san"])
-        #expect(try Self.refusals(of: one, in: scene) == [.diskServerUnknown, .diskServerUnknown])
-        #expect(scene.state.inconsistency == nil)
-    }
 }

@@ -54,6 +54,16 @@ struct FoundingTests {
         #expect(scene.state.formatVersion == 2)
     }
 
+    @Test("an agent that is older than the pool's format opens no session")
+    func refusesOlderAgent() throws {
+        var scene = try PoolScene(servers: 1)
+        scene.open(PoolScene.one, format: 2)
+        scene.apply(.raiseFormat(version: 2), by: .master(PoolScene.one))
+
+        expectRefused(scene.open(PoolScene.one, format: 1), .formatNotRaised)
+        #expect(scene.state.servers[PoolScene.one]?.formatVersion == 2)
+    }
+
     @Test("if the pool is started again on one server, the others are unreachable, and their machines stay Unknown (hazard B21)")
     func recovers() throws {
         var scene = try PoolScene(servers: 3)

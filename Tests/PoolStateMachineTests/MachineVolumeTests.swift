@@ -197,7 +197,6 @@ struct MachineVolumeTests {
         let refusals = verdicts.map { if case .refused(let refusal) = $0.finding { refusal.message } else { "" } }
         #expect(refusals == ["", "", "does not see the repository \"main\", which contains /repo/disks/data.img"])
         _ = try pool.scene.task(migration)
-        #expect(pool.scene.state.settings.sharedPaths.isEmpty)
         let target = pool.scene.state.machines[machine.id]?.migration?.target
         #expect(Set([source, target]) == [PoolScene.one, PoolScene.two])
     }

@@ -224,3 +224,8 @@ extension VirtualMachine {
         }
     }
 }
+
+extension PoolState {
+    /// These tests have no encoding. WireFormatTests check the digest that agents send.
+    var digest: UInt64 { ComparedState(self).digestInProcess }
+}

@@ -147,7 +147,7 @@ struct RandomCommands {
             let change = PoolSettingsChange(
                 overcommitRatio: Int.random(in: 0...8, using: &random), voterLimit: chance(2) ? Int.random(in: 0...8, using: &random) : nil,
                 voterReplacement: chance(2) ? .seconds(Int.random(in: 5...20, using: &random)) : nil,
-                sharedPaths: chance(2) ? ["/dev//san"] : [], unsharedPaths: chance(3) ? ["/dev/san"] : [], allowedDiskPaths: ["/OVS/users"])
+                allowedDiskPaths: ["/OVS/users"])
             return (.changeSettings(change), PoolScene.root)
         case 9:
             let server = server(in: state)

@@ -53,7 +53,6 @@ struct StateSnapshotTests {
         #expect(parts.tasks.map(\.id) == parts.tasks.map(\.id).sorted())
         #expect(parts.tokens.map(\.id) == parts.tokens.map(\.id).sorted())
         #expect(parts.accounts.map(\.id) == parts.accounts.map(\.id).sorted())
-        #expect(parts.requests.map(\.member) == parts.requests.map(\.member).sorted())
         #expect(parts.idempotencyKeys.map(\.key.low) == Array(1...20))
     }
 
@@ -67,16 +66,6 @@ struct StateSnapshotTests {
 
         #expect(throws: PoolStateRestoringError.self) { try PoolState(restoring: twice) }
         #expect(throws: PoolStateRestoringError.self) { try PoolState(restoring: homeless) }
-    }
-
-    @Test("equal states have the same digest in another process, where Dictionaries have another order")
-    func agreesAcrossProcesses() async throws {
-        let digest = try Self.fullScene().state.digest
-
-        await #expect(processExitsWith: .success) { [digest = digest as UInt64] in
-            let again = try Self.fullScene().state.digest
-            precondition(again == digest, "another process came to another digest")
-        }
     }
 
     @Test("each change changes the digest")
@@ -95,23 +84,6 @@ struct StateSnapshotTests {
             scene.apply(command)
             #expect(seen.insert(scene.state.digest).inserted, "\(command)")
         }
-    }
-
-    @Test("other words in a cause do not change the digest, because agents are updated one by one")
-    func ignoresWords() throws {
-        var scene = try PoolScene()
-        let id = try scene.createMachine()
-        scene.apply(.startMachine(id))
-        scene.apply(.stopMachine(id, force: true))
-        var parts = scene.state.parts
-        #expect(!parts.machines.isEmpty && !parts.tasks.isEmpty)
-        for index in parts.machines.indices { parts.machines[index].cause = "old words" }
-        for index in parts.tasks.indices { parts.tasks[index].cause = "old words" }
-        let old = try PoolState(restoring: parts)
-        for index in parts.machines.indices { parts.machines[index].cause = "new and better words" }
-        for index in parts.tasks.indices { parts.tasks[index].cause = "new and better words" }
-
-        #expect(try PoolState(restoring: parts).digest == old.digest)
     }
 
     @Test("the order in which tags were set does not change the digest")

@@ -149,9 +149,7 @@ struct LayeringTests {
 
         #expect(sizes.count > 1_000)
         let exceptions: [String: Int] = [
-            "AgentCore.Agent": 1_600,
-
-            "PoolStateMachine.PoolState": 5_100,
+            "PoolStateMachine.PoolState": 5_100
         ]
         #expect(sizes.filter { $0.value > exceptions[$0.key] ?? 1_500 } == [:])
     }

@@ -44,11 +44,11 @@ struct AccountRoundTripTests {
         for command in try Self.commands() {
             let principal = Principal.operator(name: "admin", account: AccountID(2), token: LogIndex(5))
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1))
-            let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: entry.approximateSize)
+            let raft = RaftEntry(index: LogIndex(9), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry))
             let bytes = WireEntryCoding().encode(raft)
 
             #expect(try WireEntryCoding().decode(bytes) == raft, "\(command)")
-            #expect(bytes.count <= entry.approximateSize, "\(command)")
+            #expect(bytes.count <= WirePoolCoding().size(of: entry), "\(command)")
         }
     }
 
@@ -74,6 +74,6 @@ struct AccountRoundTripTests {
 
         #expect(restored.accounts == state.accounts && restored.groups == state.groups)
         #expect(restored.machines == state.machines && restored.events.events == state.events.events)
-        #expect(restored.digest == state.digest)
+        #expect(restored.parts == state.parts)
     }
 }

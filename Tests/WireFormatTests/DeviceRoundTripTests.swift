@@ -22,7 +22,7 @@ struct DeviceRoundTripTests {
             let entry = PoolEntry(command: command, principal: principal, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
             guard case .done = state.apply(entry, at: state.appliedIndex.next).outcome else { throw NotDone() }
             let restored = try coding.decode(coding.encode(state))
-            #expect(restored.digest == state.digest && restored.inconsistency == nil && coding.encode(restored) == coding.encode(state))
+            #expect(restored.parts == state.parts && restored.inconsistency == nil && coding.encode(restored) == coding.encode(state))
             return restored
         }
         func word(_ observation: MachineObservation) -> PoolCommand {

@@ -24,7 +24,7 @@ import Testing
         let restored = try coding.decode(coding.encode(state))
 
         #expect(restored.machines[machine]?.placement?.end == MachineEnd(reason: .crashed, isTooSoon: true, dump: dump))
-        #expect(restored.digest == state.digest && coding.encode(restored) == coding.encode(state))
+        #expect(restored.parts == state.parts && coding.encode(restored) == coding.encode(state))
     }
 
     @Test("a saved state is kept in a snapshot, with its machine and with the placement that made it")
@@ -47,7 +47,7 @@ import Testing
             let restored = try coding.decode(coding.encode(state))
             #expect(restored.machines[machine]?.savedState == state.machines[machine]?.savedState)
             #expect(restored.machines[machine]?.placement == state.machines[machine]?.placement)
-            #expect(restored.digest == state.digest && restored.inconsistency == nil)
+            #expect(restored.parts == state.parts && restored.inconsistency == nil)
             return restored
         }
 
@@ -84,7 +84,7 @@ import Testing
         let coding = WireStateSnapshotCoding()
         let restored = try coding.decode(coding.encode(state))
 
-        #expect(restored.machines[machine] == state.machines[machine] && restored.digest == state.digest)
+        #expect(restored.machines[machine] == state.machines[machine] && restored.parts == state.parts)
         #expect(restored.inconsistency == nil && restored.reservations(on: target) == state.reservations(on: target))
     }
 

@@ -81,7 +81,7 @@ import WireFormat
 
         for _ in 0..<(1_500 * Alterations.factor) {
             do {
-                #expect(try WireStateSnapshotCoding().decode(random.altered(bytes)).digest == state.digest, "seed \(random.seed)")
+                #expect(try WireStateSnapshotCoding().decode(random.altered(bytes)).parts == state.parts, "seed \(random.seed)")
             } catch { refused += 1 }
         }
 

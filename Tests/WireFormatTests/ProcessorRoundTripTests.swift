@@ -31,7 +31,7 @@ struct ProcessorRoundTripTests {
         let command = PoolCommand.serverFacts(server: ServerID(1), session: SessionNumber(1), try facts(processor()))
         let entry = PoolEntry(
             command: command, principal: .server(ServerID(1)), proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
-        return RaftEntry(index: LogIndex(9), term: Term(2), content: .command(entry), size: entry.approximateSize)
+        return RaftEntry(index: LogIndex(9), term: Term(2), content: .command(entry), size: WirePoolCoding().size(of: entry))
     }
 
     @Test("facts with CPUs are kept in an entry, and its size includes them")
@@ -64,7 +64,7 @@ struct ProcessorRoundTripTests {
         let restored = try coding.decode(coding.encode(state))
 
         #expect(restored.servers[ServerID(1)]?.facts == (try Self.facts(Self.processor())))
-        #expect(restored.digest == state.digest && coding.encode(restored) == coding.encode(state))
+        #expect(restored.parts == state.parts && coding.encode(restored) == coding.encode(state))
     }
 
     @Test("the write time of a slow disk is kept in a snapshot, and changes the digest")
@@ -80,7 +80,7 @@ struct ProcessorRoundTripTests {
         let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
 
         #expect(restored.servers[ServerID(1)]?.facts?.slowWriteTime == .milliseconds(600))
-        #expect(restored.digest == state.digest && state.digest != digest)
+        #expect(restored.parts == state.parts && state.digest != digest)
         #expect(try PoolState(restoring: fast).digest != state.digest)
     }
 
@@ -100,7 +100,7 @@ struct ProcessorRoundTripTests {
 
         let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(state))
 
-        #expect(restored.servers[ServerID(1)]?.facts?.failedChecks == failed && restored.digest == state.digest)
+        #expect(restored.servers[ServerID(1)]?.facts?.failedChecks == failed && restored.parts == state.parts)
         #expect(try PoolState(restoring: healthy).digest != state.digest)
         #expect(state.events.count == events)
         #expect(!FailedChecks(codes: ["\u{1B}[2J"]).isWellFormed)
@@ -124,7 +124,7 @@ struct ProcessorRoundTripTests {
         #expect(Set(states.map(\.digest)).count == states.count)
     }
 
-    @Test("CPUs outside the limits are refused, and missing ones are accepted from an older agent")
+    @Test("CPUs outside the limits are refused, and missing ones are accepted")
     func refuses() throws {
         let good = WireProcessor(try Self.processor())
         #expect(try good.model() == Self.processor())

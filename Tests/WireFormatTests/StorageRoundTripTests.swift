@@ -11,11 +11,12 @@ struct StorageRoundTripTests {
     func roundTripsCommands() throws {
         for command in try WireSamples.storageCommands() {
             let entry = PoolEntry(command: command, principal: .server(ServerID(3)), proposedAt: PoolTime(milliseconds: 1 << 47))
-            let raft = RaftEntry(index: LogIndex(1 << 60), term: Term(1 << 60), content: .command(entry), size: entry.approximateSize)
+            let raft = RaftEntry(
+                index: LogIndex(1 << 60), term: Term(1 << 60), content: .command(entry), size: WirePoolCoding().size(of: entry))
             let bytes = WireEntryCoding().encode(raft)
 
             #expect(try WireEntryCoding().decode(bytes) == raft, "\(command)")
-            #expect(bytes.count <= entry.approximateSize, "\(command): \(bytes.count) bytes")
+            #expect(bytes.count <= WirePoolCoding().size(of: entry), "\(command): \(bytes.count) bytes")
         }
     }
 
@@ -36,7 +37,7 @@ struct StorageRoundTripTests {
 
         let restored = try WireStateSnapshotCoding().decode(WireStateSnapshotCoding().encode(device))
 
-        #expect(restored.digest == device.digest && device.digest != plain.digest)
+        #expect(restored.parts == device.parts && device.digest != plain.digest)
         #expect(restored.parts.servers.map(\.facts) == device.parts.servers.map(\.facts))
     }
 
@@ -53,7 +54,7 @@ struct StorageRoundTripTests {
         let (kept, former) = (restored.parts.storage, parts.storage)
         #expect(kept.repositories == former.repositories && kept.templates == former.templates, "seed \(seed)")
         #expect(kept.volumes == former.volumes && kept.jobs == former.jobs && kept.nextVolume == former.nextVolume, "seed \(seed)")
-        #expect(restored.digest == state.digest && coding.encode(restored) == coding.encode(state), "seed \(seed)")
+        #expect(restored.parts == state.parts && coding.encode(restored) == coding.encode(state), "seed \(seed)")
         #expect(restored.inconsistency == nil, "seed \(seed)")
     }
 

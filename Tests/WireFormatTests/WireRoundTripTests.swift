@@ -45,8 +45,8 @@ struct WireRoundTripTests {
         for command in try WireSamples.commands() + WireSamples.laterCommands() {
             let entry = PoolEntry(command: command, principal: .server(ServerID(1)), proposedAt: PoolTime(milliseconds: 1 << 47))
             let bytes = WireEntryCoding().encode(
-                RaftEntry(index: LogIndex(1 << 60), term: Term(1 << 60), content: .command(entry), size: entry.approximateSize))
-            #expect(bytes.count <= entry.approximateSize, "\(command)")
+                RaftEntry(index: LogIndex(1 << 60), term: Term(1 << 60), content: .command(entry), size: WirePoolCoding().size(of: entry)))
+            #expect(bytes.count <= WirePoolCoding().size(of: entry), "\(command)")
         }
         let root = StorageRoot(path: String(repeating: "x", count: PoolLimits.pathBytes), isShared: true, capacity: Mebibytes(1 << 40))
         let count = PoolLimits.factsBytes / (PoolLimits.pathBytes + 24)
@@ -61,7 +61,7 @@ struct WireRoundTripTests {
         let frame = try PeerFrameCoding.encode(.message(.forward(entry)))
 
         #expect(facts.listedBytes > PoolLimits.factsBytes - PoolLimits.pathBytes - 100)
-        #expect(frame.count <= entry.approximateSize && entry.approximateSize <= PoolLimits.entryBytes)
+        #expect(frame.count <= WirePoolCoding().size(of: entry) && WirePoolCoding().size(of: entry) <= PoolLimits.entryBytes)
         #expect(PoolLimits.entryBytes * 2 <= 1024 * 1024, "the frame limit of PeerLimits")
     }
 
@@ -88,14 +88,14 @@ struct WireRoundTripTests {
         }
     }
 
-    @Test("a state rebuilt from its snapshot has the same digest and the same parts")
+    @Test("a state rebuilt from its snapshot has the same parts")
     func roundTripsStateSnapshot() throws {
         let state = try Self.busyState()
         let coding = WireStateSnapshotCoding()
 
         let restored = try coding.decode(coding.encode(state))
 
-        #expect(restored.digest == state.digest)
+        #expect(restored.parts == state.parts)
         #expect(coding.encode(restored) == coding.encode(state))
         #expect(restored.inconsistency == nil)
     }
@@ -189,7 +189,7 @@ struct WireRoundTripTests {
         let restored = try coding.decode(coding.encode(state))
 
         #expect(restored.machines(configuredAs: "template").count == 1)
-        #expect(restored.digest == state.digest && restored.inconsistency == nil)
+        #expect(restored.parts == state.parts && restored.inconsistency == nil)
         #expect(restored.digest != (try Self.unmanagedDomainState()).digest)
     }
 
@@ -204,7 +204,7 @@ struct WireRoundTripTests {
             damaged[position] ^= 1 << UInt8(position % 8)
             do {
                 let restored = try coding.decode(damaged)
-                #expect(restored.digest == state.digest, "bit \(position % 8) of byte \(position)")
+                #expect(restored.parts == state.parts, "bit \(position % 8) of byte \(position)")
             } catch {
                 #expect(error.message.contains("Install the newest agent version") || error.damage != nil)
             }
@@ -295,8 +295,7 @@ extension WireRoundTripTests {
     static func changedSettingsState(released: [String] = []) throws -> PoolState {
         var state = try busyState()
         let change = PoolSettingsChange(
-            overcommitRatio: 6, voterLimit: 3, voterReplacement: .seconds(3_600), sharedPaths: ["/dev/mapper/san"],
-            allowedDiskPaths: released)
+            overcommitRatio: 6, voterLimit: 3, voterReplacement: .seconds(3_600), allowedDiskPaths: released)
         let admin = Principal.operator(name: "admin", account: AccountID(2), token: nil)
         let entry = PoolEntry(command: .changeSettings(change), principal: admin, proposedAt: PoolTime(milliseconds: 1_700_000_000_000))
         #expect(state.apply(entry, at: state.appliedIndex.next).outcome == .done(.none))

@@ -219,7 +219,7 @@ enum WireSamples {
                 AccountDefinition(
                     name: "prometheus", role: .monitor, token: try digest(2), certificateKey: try digest(6), lifetimeMilliseconds: 60_000)),
             .replaceToken(AccountID(2), try digest(7)),
-            .changeSettings(PoolSettingsChange(sharedPaths: ["/dev/mapper/san"], unsharedPaths: ["/data"])),
+            .changeSettings(PoolSettingsChange(allowedDiskPaths: ["/dev/mapper/san"], disallowedDiskPaths: ["/data"])),
             .createMachine(
                 MachineDefinition(
                     name: name, uuid: uuid, configuration: "name = 'web01'",

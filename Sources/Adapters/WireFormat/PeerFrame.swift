@@ -145,7 +145,7 @@ extension WirePeerFrame {
                 $0.isDismissal = hello.isDismissal
             }
         case .message(.raft(let message)): raft = WireRaftMessage(message)
-        case .message(.forward(let entry)): forward = WirePoolEntry(entry)
+        case .message(.forward(let entry)): forward = Data(entry.wireBytes)
         case .message(.forwardRefused(let request, let leader)):
             forwardRefused = .with {
                 if let request { $0.request = WireRequest(request) }
@@ -204,7 +204,9 @@ extension WirePeerFrame {
                     wireVersion: wire.wireVersion, generation: PoolGeneration(wire.generation), address: wire.address,
                     isDismissal: wire.isDismissal))
         case .raft(let wire): return .message(.raft(try wire.model()))
-        case .forward(let wire): return .message(.forward(try wire.model()))
+        case .forward(let data):
+            let bytes = [UInt8](data)
+            return .message(.forward(try WirePoolEntry(checking: bytes).model(bytes: bytes)))
         case .forwardRefused(let wire):
             return .message(
                 .forwardRefused(

@@ -69,7 +69,8 @@ extension WirePoolEntry {
         if let index = entry.expected { expected = index.number }
     }
 
-    func model() throws(WireError) -> PoolEntry {
+    /// - Parameter bytes: the encoding of this message, if the entry should keep it.
+    func model(bytes: [UInt8]? = nil) throws(WireError) -> PoolEntry {
         guard hasCommand else { throw .missing("entry.command") }
         guard reason.utf8.count <= 256 else { throw .outOfRange("entry.reason") }
         // This limit prevents an overflow. The year 10000 is before 2^48 ms.
@@ -81,7 +82,7 @@ extension WirePoolEntry {
         return PoolEntry(
             command: try command.model(), principal: try principal.model(), proposedAt: PoolTime(milliseconds: proposedAtMilliseconds),
             reason: reason, request: hasRequest ? try request.model() : nil, idempotency: key,
-            expected: hasExpected ? LogIndex(expected) : nil)
+            expected: hasExpected ? LogIndex(expected) : nil, bytes: bytes)
     }
 }
 
@@ -110,7 +111,7 @@ extension WireEntry {
         switch entry.content {
         case .noOperation: noOperation = true
         case .configuration(let members): configuration = WireConfiguration(members)
-        case .command(let entry): command = WirePoolEntry(entry)
+        case .command(let entry): command = Data(entry.wireBytes)
         }
     }
 
@@ -122,7 +123,7 @@ extension WireEntry {
         switch content {
         case .noOperation: modelled = .noOperation
         case .configuration(let wire): modelled = .configuration(try wire.model())
-        case .command(let wire): modelled = .command(try wire.model())
+        case .command(let data): modelled = .command(try WirePoolEntry(checking: [UInt8](data)).model())
         case nil: throw .unknown("entry.content")
         }
         return RaftEntry(index: LogIndex(index), term: Term(term), content: modelled, size: size, bytes: bytes)

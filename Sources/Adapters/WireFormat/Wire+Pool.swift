@@ -56,8 +56,6 @@ extension WireChangeSettings {
         if let ratio = change.overcommitRatio { overcommitRatio = Int64(ratio) }
         if let limit = change.voterLimit { voterLimit = Int64(limit) }
         if let time = change.voterReplacement { voterReplacementNanoseconds = time.wholeNanoseconds }
-        sharedPaths = change.sharedPaths
-        unsharedPaths = change.unsharedPaths
         allowedDiskPaths = change.allowedDiskPaths
         disallowedDiskPaths = change.disallowedDiskPaths
         correctsTime = change.correctsTime
@@ -69,8 +67,7 @@ extension WireChangeSettings {
             overcommitRatio: hasOvercommitRatio ? try WireField.amount(overcommitRatio, "settings.overcommit_ratio") : nil,
             voterLimit: hasVoterLimit ? try WireField.amount(voterLimit, "settings.voter_limit") : nil,
             voterReplacement: hasVoterReplacementNanoseconds ? .nanoseconds(voterReplacementNanoseconds) : nil,
-            sharedPaths: sharedPaths, unsharedPaths: unsharedPaths, allowedDiskPaths: allowedDiskPaths,
-            disallowedDiskPaths: disallowedDiskPaths,
+            allowedDiskPaths: allowedDiskPaths, disallowedDiskPaths: disallowedDiskPaths,
             correctsTime: correctsTime, voters: hasVoters ? try voters.servers.converted(WireField.member) : nil)
     }
 }

@@ -7,7 +7,6 @@ import struct FoundationEssentials.Data
 extension WirePoolStateSnapshot {
     init(_ parts: PoolStateParts) {
         self.init()
-        version = WireVersion.stateSnapshot
         if let summary = parts.pool {
             pool = WireUuid(summary.pool)
             poolName = summary.name
@@ -21,7 +20,6 @@ extension WirePoolStateSnapshot {
         if parts.settings.changedAt > .zero {
             voterReplacementNanoseconds = parts.settings.voterReplacement.wholeNanoseconds
             settingsChangedAt = parts.settings.changedAt.number
-            sharedPaths = parts.settings.sharedPaths
             allowedDiskPaths = parts.settings.allowedDiskPaths
         }
         poolTimeMilliseconds = parts.poolTime.milliseconds
@@ -44,7 +42,7 @@ extension WirePoolStateSnapshot {
         eventsDroppedUpTo = parts.eventsDroppedUpTo.number
         tagEventsDroppedUpTo = parts.tagEventsDroppedUpTo.number
         eventDigest = parts.eventDigest
-        requests = parts.requests.map { WireRequestsState($0.member, $0.history) }
+        requests = parts.requests.sorted { $0.key < $1.key }.map { WireRequestsState($0.key, $0.value) }
         keys = parts.idempotencyKeys.map { WireKeyState($0) }
         if let state = WireStorageState(parts.storage) { storage = state }
     }
@@ -61,7 +59,6 @@ extension WirePoolStateSnapshot {
         parts.settings.voterLimit = try WireField.amount(voterLimit, "snapshot.voter_limit")
         if hasVoterReplacementNanoseconds { parts.settings.voterReplacement = .nanoseconds(voterReplacementNanoseconds) }
         parts.settings.changedAt = LogIndex(settingsChangedAt)
-        parts.settings.sharedPaths = sharedPaths
         parts.settings.allowedDiskPaths = allowedDiskPaths
         parts.poolTime = PoolTime(milliseconds: poolTimeMilliseconds)
         parts.appliedIndex = LogIndex(appliedIndex)
@@ -85,7 +82,7 @@ extension WirePoolStateSnapshot {
         parts.eventsDroppedUpTo = LogIndex(eventsDroppedUpTo)
         parts.tagEventsDroppedUpTo = LogIndex(tagEventsDroppedUpTo)
         parts.eventDigest = eventDigest
-        parts.requests = try requests.converted { (wire) throws(WireError) in try wire.model() }
+        for wire in requests { parts.requests[try WireField.server(wire.member, "requests.member")] = try wire.model() }
         parts.idempotencyKeys = try keys.converted { (wire) throws(WireError) in try wire.model() }
         if hasStorage { parts.storage = try storage.model() }
         return parts
@@ -251,10 +248,10 @@ extension WireRequestsState {
         }
     }
 
-    func model() throws(WireError) -> (member: ServerID, history: RequestHistory) {
+    func model() throws(WireError) -> RequestHistory {
         var history = RequestHistory(firstOutstanding: firstOutstanding)
         for kept in outcomes { history.outcomes[kept.sequence] = try kept.outcome.model() }
-        return (member: try WireField.server(member, "requests.member"), history: history)
+        return history
     }
 }
 

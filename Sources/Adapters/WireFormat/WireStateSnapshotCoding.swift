@@ -4,21 +4,28 @@ import PoolModel
 package import PoolStateMachine
 import SwiftProtobuf
 
-/// Converts the pool's state to the bytes of a snapshot and back. The bytes contain the state's digest. If the digest does not match, the
+/// Converts the pool's state to the bytes of a snapshot and back. The bytes end with their checksum. If the checksum does not match, the
 /// snapshot is rejected.
 package struct WireStateSnapshotCoding: StateSnapshotEncoding, PoolStateDecoding {
     package init() {}
 
     package func encode(_ state: PoolState) -> [UInt8] {
         var wire = WirePoolStateSnapshot(state.parts)
-        wire.digest = state.digest
-        do {
-            return try wire.serializedBytes()
-        } catch {
-            // Encoding fails only above 2 GiB. The limits of the pool keep snapshots far below that.
-            preconditionFailure("our own snapshot could not be encoded: \(error)")
-        }
+        wire.version = WireVersion.stateSnapshot
+        var bytes = wire.bytes
+        bytes += Self.checksumField(of: bytes[...])
+        return bytes
     }
+
+    /// Protocol Buffers read two messages in a row as one. So the checksum is a field of the snapshot, and covers all bytes before it.
+    private static func checksumField(of bytes: ArraySlice<UInt8>) -> [UInt8] {
+        var digest = StateDigest()
+        digest.add(bytes)
+        // A field with the value zero would be left out.
+        return WirePoolStateSnapshot.with { $0.checksum = max(1, digest.result) }.bytes
+    }
+
+    private static let checksumBytes = checksumField(of: []).count
 
     package func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState {
         do {
@@ -29,9 +36,10 @@ package struct WireStateSnapshotCoding: StateSnapshotEncoding, PoolStateDecoding
                     isNewer: true)
             }
             if wire.holdsUnknownFields { throw WireError.unknownField }
-            let state = try PoolState(restoring: wire.model())
-            guard state.digest == wire.digest else { throw WireError("The checksum is wrong.") }
-            return state
+            guard data.suffix(Self.checksumBytes).elementsEqual(Self.checksumField(of: data.dropLast(Self.checksumBytes))) else {
+                throw WireError("The checksum is wrong.")
+            }
+            return try PoolState(restoring: wire.model())
         } catch let error as WireError where error.isNewer {
             throw PoolStateDecodingError(
                 message: """

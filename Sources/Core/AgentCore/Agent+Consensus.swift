@@ -64,16 +64,16 @@ extension Agent {
         for entry in entries {
             guard case .command(let command) = entry.content else {
                 state.skip(to: entry.index)
-                compareOwnDigest(&effects)
-                if isHalted { return }
+                requestDigest(&effects)
                 continue
             }
             let applied = state.apply(command, at: entry.index)
             requests.applied(command, applied.outcome, at: entry.index, by: identity, &effects)
             stateSnapshots.appliedBytes += entry.size
             noteApplied(command)
-            compareOwnDigest(&effects)
+            if case .raiseFormat = command.command { checkFormat(&effects) }
             if isHalted { return }
+            requestDigest(&effects)
         }
         if session.number == state.servers[identity.server]?.session, let first = state.requests[identity.server]?.firstOutstanding {
             requests.skip(to: first)
@@ -103,12 +103,14 @@ extension Agent {
             // The decoded state is gone only if a newer snapshot has arrived while this one was written.
             state =
                 if let decoded = stateSnapshots.takeDecoded(at: stateSnapshot.index) { decoded } else {
-                    try decoder.decode(stateSnapshot.data)
+                    try coder.decode(stateSnapshot.data)
                 }
         } catch {
             halt(error.ofStoredStateSnapshot.message, &effects)
             return
         }
+        checkFormat(&effects)
+        guard !isHalted else { return }
         storedState = nil
         leaderlessState = nil
         stateSnapshots.restored(at: stateSnapshot.index)
@@ -137,14 +139,18 @@ extension Agent {
         }
     }
 
-    private mutating func afterApplying(_ effects: inout [AgentEffect]) {
-        if state.formatVersion > PoolState.newestFormatVersion {
-            return halt(
+    /// Ends an agent that is older than the pool's format. It would apply later entries differently from the others.
+    mutating func checkFormat(_ effects: inout [AgentEffect]) {
+        if state.formatVersion > coder.newestFormat {
+            halt(
                 """
                 The pool uses data format \(state.formatVersion), but this agent supports only formats up to \
-                \(PoolState.newestFormatVersion). Install the newest agent version on this server, then start the agent again.
+                \(coder.newestFormat). Install the newest agent version on this server, then start the agent again.
                 """, &effects)
         }
+    }
+
+    private mutating func afterApplying(_ effects: inout [AgentEffect]) {
         if duties.isPeerListDue {
             duties.isPeerListDue = false
             refreshPeers(&effects)

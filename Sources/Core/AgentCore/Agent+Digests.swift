@@ -1,4 +1,3 @@
-import DequeModule
 import PoolModel
 import PoolStateMachine
 import RaftCore
@@ -8,63 +7,48 @@ extension Agent {
     /// The number of digests of other servers that this run of the agent has compared with its own.
     package var comparedDigests: Int { digests.compared }
 
-    /// Stores this server's digest at each multiple of the interval, and compares it with the digests that arrived earlier. A voter also
-    /// sends its digest to all peers, because a majority of the voters decides which state is right.
-    mutating func compareOwnDigest(_ effects: inout [AgentEffect]) {
-        let index = state.appliedIndex
-        guard index.number % settings.digestInterval == 0, index.number > 0 else { return }
-        let digest = state.digest(inRound: index.number / settings.digestInterval)
-        digests.keepOwn(digest, at: index)
-        if raft.committedConfiguration.voters.contains(identity.server) {
-            for peer in peers { effects.append(.send(.stateDigest(index: index, digest: digest), to: peer.server)) }
-        }
-        judgeDigests(at: index, &effects)
+    /// Asks the runtime for this server's digest at each multiple of the interval.
+    mutating func requestDigest(_ effects: inout [AgentEffect]) {
+        let (round, rest) = state.appliedIndex.number.quotientAndRemainder(dividingBy: settings.digestInterval)
+        guard rest == 0, digests.beginComputing() else { return }
+        effects.append(.computeDigest(ComparedState(state, round: round)))
     }
 
-    /// Stores a digest of another server until this server has applied the same entries. The master's digest arrives before the entries are
-    /// committed here.
+    /// Compares this server's digest with those that arrived earlier. A voter also sends it to all peers, because a majority of the voters
+    /// decides which state is right.
+    mutating func digestComputed(_ digest: UInt64, at index: LogIndex, _ effects: inout [AgentEffect]) {
+        digests.keepOwn(digest, at: index)
+        if raft.committedConfiguration.voters.contains(identity.server) {
+            for peer in peers.all { effects.append(.send(.stateDigest(index: index, digest: digest), to: peer.server)) }
+        }
+        follow(digests.judge(index, among: digestVoters, at: now.monotonic), at: index, &effects)
+    }
+
+    /// Stores a digest of another server until this server has its own. The master's digest arrives before the entries are committed here.
     mutating func heardDigest(_ digest: UInt64, at index: LogIndex, of sender: ServerID, _ effects: inout [AgentEffect]) {
         digests.hear(digest, at: index, of: sender)
-        judgeDigests(at: index, &effects)
+        follow(digests.judge(index, among: digestVoters, at: now.monotonic), at: index, &effects)
     }
 
     /// Decides the differences that have waited for other digests for too long.
     mutating func keepDigests(_ effects: inout [AgentEffect]) {
-        for doubt in digests.doubts where now.monotonic - doubt.since >= settings.digestTimeout {
-            goByMaster(at: doubt.index, &effects)
-            if isHalted { return }
+        for index in digests.undecided(for: settings.digestTimeout, at: now.monotonic) {
+            follow(digests.judgeByMaster(index, among: digestVoters), at: index, &effects)
         }
     }
 
-    private mutating func judgeDigests(at index: LogIndex, _ effects: inout [AgentEffect]) {
-        guard !isHalted, let own = digests.ownDigest(at: index) else { return }
-        let voters = raft.committedConfiguration.voters.sorted()
-        var sayers: [UInt64: [ServerID]] = [:]
-        for voter in voters {
-            let digest = voter == identity.server ? own : digests.digest(of: voter, at: index)
-            if let digest { sayers[digest, default: []].append(voter) }
-        }
-        let others = voters.filter { voter in sayers.contains { $0.key != own && $0.value.contains(voter) } }
-        guard !others.isEmpty else { return }
-        let majority = voters.count / 2 + 1
-        if let most = sayers.first(where: { $0.value.count >= majority }) {
-            digests.decided(index)
-            return most.key == own ? noticeDifferences(of: others, at: index, &effects) : haltBefore(most.value, at: index, &effects)
-        }
-        let silent = voters.count - sayers.values.reduce(0) { $0 + $1.count }
-        let largest = sayers.values.map(\.count).max() ?? 0
-        if largest + silent < majority { goByMaster(at: index, &effects) } else { digests.doubt(index, since: now.monotonic) }
+    private var digestVoters: DigestComparison.Voters {
+        DigestComparison.Voters(all: raft.committedConfiguration.voters, own: identity.server, leader: raft.status.leader)
     }
 
-    /// Decides by the master's state, because there is no majority. A follower with another state halts, and the master continues. A server
-    /// that does not know the master's digest also continues. A later comparison finds the difference again.
-    private mutating func goByMaster(at index: LogIndex, _ effects: inout [AgentEffect]) {
-        digests.decided(index)
-        guard let own = digests.ownDigest(at: index) else { return }
-        let leader = raft.status.leader
-        if let leader, leader != identity.server, let digest = digests.digest(of: leader, at: index), digest != own {
+    private mutating func follow(_ verdict: DigestComparison.Verdict?, at index: LogIndex, _ effects: inout [AgentEffect]) {
+        guard let verdict, !isHalted else { return }
+        switch verdict {
+        case .othersDiffer(let servers): noticeDifferences(of: servers, at: index, &effects)
+        case .differsFromMajority(let majority): haltBefore(majority, at: index, &effects)
+        case .differsFromMaster(let leader):
             let name = serverName(identity.server)
-            return halt(
+            halt(
                 """
                 The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
                 \(index). The pool cannot tell which data is correct. Save a copy of each server's data directory for analysis. To \
@@ -72,10 +56,6 @@ extension Agent {
                 directory and run `ovm pool join`.
                 """, &effects)
         }
-        let others = raft.committedConfiguration.voters.sorted().filter { voter in
-            digests.digest(of: voter, at: index).map { $0 != own } ?? false
-        }
-        noticeDifferences(of: others, at: index, &effects)
     }
 
     private mutating func haltBefore(_ majority: [ServerID], at index: LogIndex, _ effects: inout [AgentEffect]) {
@@ -90,7 +70,7 @@ extension Agent {
     }
 
     private mutating func noticeDifferences(of servers: [ServerID], at index: LogIndex, _ effects: inout [AgentEffect]) {
-        for server in servers where digests.notice(server, at: index) {
+        for server in servers {
             let name = serverName(server)
             effects.append(
                 .notice(

@@ -75,7 +75,7 @@ extension Agent {
         guard !relays.isEmpty else { return }
         for position in effects.indices {
             guard case .send(let message, let peer) = effects[position], message.isRelayable,
-                let helper = relays.helper(for: peer, among: peers, at: now.monotonic)
+                let helper = relays.helper(for: peer, among: peers.all, at: now.monotonic)
             else { continue }
             effects[position] = .send(.relay(message, to: peer), to: helper)
         }
@@ -85,17 +85,14 @@ extension Agent {
     func passOn(_ message: PeerMessage, from sender: ServerID, to peer: ServerID, _ effects: inout [AgentEffect]) {
         // This server cannot encode entries that it cannot read.
         if case .newerEntries = message { return }
-        guard message.isRelayable, peer != sender, isPeer(peer), !relays.hasGap(to: peer) else { return }
+        guard message.isRelayable, peer != sender, peers.contains(peer), !relays.hasGap(to: peer) else { return }
         effects.append(.send(.relayed(message, from: sender), to: peer))
     }
 
     /// Whether to take a message that another member has passed on. It counts like a direct one.
     mutating func accepts(_ message: PeerMessage, from origin: ServerID, through helper: ServerID) -> Bool {
-        guard message.isRelayable, origin != helper, isPeer(origin) else { return false }
+        guard message.isRelayable, origin != helper, peers.contains(origin) else { return false }
         relays.heard(origin, through: helper, at: now.monotonic)
         return true
     }
-
-    /// Whether the server is another member.
-    private func isPeer(_ server: ServerID) -> Bool { peers.contains { $0.server == server } }
 }

@@ -17,10 +17,6 @@ extension Agent {
         }
         let proposed = PoolEntry(
             command: command, principal: principal, proposedAt: now.wall, reason: reason, idempotency: idempotency, expected: expected)
-        if let refusal = proposed.refusalOfSize {
-            effects.append(.answerWrite(client, .outcome(.refused(refusal), index: state.appliedIndex)))
-            return
-        }
         let deadline = now.monotonic + settings.writeTimeout
         let write = PendingWrite(client: client, entry: proposed, deadline: deadline)
         requests.schedule(deadline)
@@ -40,17 +36,31 @@ extension Agent {
     }
 
     private mutating func name(_ write: PendingWrite, in session: SessionNumber, _ effects: inout [AgentEffect]) {
-        let firstOutstanding = requests.firstOutstanding
         let sequence = requests.nextSequence
-        requests.nextSequence += 1
+        let request = RequestIdentity(
+            member: identity.server, session: session, sequence: sequence, firstOutstanding: requests.firstOutstanding)
         var write = write
-        write.entry = PoolEntry(
-            command: write.entry.command, principal: write.entry.principal, proposedAt: now.wall, reason: write.entry.reason,
-            request: RequestIdentity(
-                member: identity.server, session: session, sequence: sequence, firstOutstanding: firstOutstanding),
-            idempotency: write.entry.idempotency, expected: write.entry.expected)
+        write.entry = coder.encoded(
+            PoolEntry(
+                command: write.entry.command, principal: write.entry.principal, proposedAt: now.wall, reason: write.entry.reason,
+                request: request, idempotency: write.entry.idempotency, expected: write.entry.expected))
+        if let refusal = refusal(ofFormat: write.entry.command) ?? write.entry.refusal(ofSize: coder.size(of: write.entry)) {
+            return effects.append(.answerWrite(write.client, .outcome(.refused(refusal), index: state.appliedIndex)))
+        }
+        requests.nextSequence += 1
         requests.writes[sequence] = write
         dispatchWrite(sequence, &effects)
+    }
+
+    /// The format never falls. So a command that passes this check is also safe at its later place in the log.
+    private func refusal(ofFormat command: PoolCommand) -> PoolRefusal? { state.refusal(ofFormat: coder.minimumFormat(of: command)) }
+
+    /// Makes Raft's input for an entry that this master received from `server`.
+    private mutating func proposal(_ entry: PoolEntry, from server: ServerID, token: RaftToken, _ effects: inout [AgentEffect]) -> RaftInput
+    {
+        let timed = timed(witnessed(entry), from: server, &effects)
+        let encoded = coder.encoded(timed)
+        return .propose(encoded, size: coder.size(of: encoded), token: token)
     }
 
     /// Sends a write to the leader. Without a leader, the write waits.
@@ -62,8 +72,7 @@ extension Agent {
             requests.writes[sequence]?.wasSent = true
             let token = requests.makeToken()
             requests.proposals[token] = sequence
-            let entry = timed(witnessed(entry), from: identity.server, &effects)
-            drive(.propose(entry, size: entry.approximateSize, token: token), &effects)
+            drive(proposal(entry, from: identity.server, token: token, &effects), &effects)
             requests.proposals[token] = nil
         } else if let leader = status.leader {
             requests.writes[sequence]?.wasSent = true
@@ -98,7 +107,8 @@ extension Agent {
 
     /// Handles a command that another member has forwarded. This agent proposes it, if it leads.
     mutating func forwarded(_ entry: PoolEntry, from sender: ServerID, _ effects: inout [AgentEffect]) {
-        guard raft.status.role == .leader else {
+        // A new leader may not have applied the entry that raised the format yet. The sender tries again.
+        guard raft.status.role == .leader, refusal(ofFormat: entry.command) == nil else {
             effects.append(.send(.forwardRefused(entry.request, leader: raft.status.leader), to: sender))
             return
         }
@@ -109,15 +119,15 @@ extension Agent {
             effects.append(.notice(.warning, text))
             return
         }
-        if entry.refusalOfSize != nil {
+        let size = coder.size(of: entry)
+        if size > PoolLimits.entryBytes {
             // The sender checks the size too, before it forwards a command.
             let cause = "A request from server \(serverName(sender)) was refused, because the request is too large."
-            effects.append(.notice(.warning, "\(cause) \(entry.excessOfSize) Report this as a bug in ovm."))
+            effects.append(.notice(.warning, "\(cause) \(PoolEntry.excess(of: size)) Report this as a bug in ovm."))
             return
         }
-        let token = requests.makeToken()
-        let entry = timed(witnessed(entry), from: sender, &effects)
-        let refusals = raft.step(.propose(entry, size: entry.approximateSize, token: token), at: now.monotonic)
+        let input = proposal(entry, from: sender, token: requests.makeToken(), &effects)
+        let refusals = raft.step(input, at: now.monotonic)
         let isRefused = refusals.contains { if case .proposalRefused = $0 { true } else { false } }
         carry(refusals, &effects)
         if isRefused { effects.append(.send(.forwardRefused(entry.request, leader: raft.status.leader), to: sender)) }
@@ -143,17 +153,18 @@ extension Agent {
     /// Proposes a report of this server, or sends it to the leader. The report is repeated until it is applied. That is safe, because the
     /// second one changes nothing.
     mutating func say(_ command: PoolCommand, as principal: Principal, _ effects: inout [AgentEffect]) {
-        let entry = PoolEntry(command: command, principal: principal, proposedAt: now.wall)
-        if entry.refusalOfSize != nil {
-            let text = "This server cannot send a report to the pool, because the report is too large. \(entry.excessOfSize)"
+        guard refusal(ofFormat: command) == nil else { return }
+        let entry = coder.encoded(PoolEntry(command: command, principal: principal, proposedAt: now.wall))
+        let size = coder.size(of: entry)
+        if size > PoolLimits.entryBytes {
+            let text = "This server cannot send a report to the pool, because the report is too large. \(PoolEntry.excess(of: size))"
             if !duties.wasWarnedOfSize { effects.append(.notice(.error, text)) }
             duties.wasWarnedOfSize = true
             return
         }
         let status = raft.status
         if status.role == .leader {
-            let entry = timed(entry, from: identity.server, &effects)
-            drive(.propose(entry, size: entry.approximateSize, token: requests.makeToken()), &effects)
+            drive(proposal(entry, from: identity.server, token: requests.makeToken(), &effects), &effects)
         } else if let leader = status.leader {
             effects.append(.send(.forward(entry), to: leader))
         }

@@ -13,7 +13,7 @@ package struct Agent: Sendable {
     package internal(set) var raft: RaftNode
 
     var now: AgentTime
-    package let decoder: any PoolStateDecoding
+    package let coder: any PoolCoding
     var requests = RequestTable()
     var session = SessionKeeper()
     var reconciler = DomainReconciler()
@@ -47,21 +47,13 @@ package struct Agent: Sendable {
     var storedState: PoolState?
     /// The state that clients see while there is no leader.
     var leaderlessState: LeaderlessState?
-    var peers: [PeerDescription]
-    /// The members in agent.json. They count until the applied state has assigned their numbers.
-    let initialPeers: [PeerDescription]
-    /// The members that the stored log names, but the applied state does not.
-    var storedPeers: InterimPeers
+    var peers: PeerList
     /// This server, as the whole stored log describes it.
     let storedServer: Server?
-    /// The newest member list from each other member.
-    var toldPeers: [ServerID: ToldPeers] = [:]
     var isolation: IsolationNotice
     /// The certificate authority that this run uses.
     var usedAuthority: SHA256Digest?
     var usedCertificate: WebCertificate?
-    /// The servers that are out of the pool for good.
-    var dismissed: [PeerDescription] = []
     /// The member that has reported that this server is out of the pool.
     var dismissedBy: ServerID?
     /// The Server Pool Master, as last announced.
@@ -74,31 +66,28 @@ package struct Agent: Sendable {
 
     /// - Parameters:
     ///   - stored: everything that the storage has.
-    ///   - encode: encodes a log entry for the disk and for the peers. If it is nil, each of them encodes the entry itself.
     ///   - initialPeers: the members to connect to until the pool's state names them.
     ///   - facts: this server's facts, for its HELLO.
     ///   - restorer: the service that would start domains without the pool.
     /// - Throws: an error if the stored snapshot cannot be read.
     package init(
-        identity: AgentIdentity, settings: AgentSettings, stored: StoredPool, decoder: any PoolStateDecoding,
-        encode: (@Sendable (RaftEntry) -> [UInt8])? = nil, initialPeers: [PeerDescription], facts: ServerFacts,
+        identity: AgentIdentity, settings: AgentSettings, stored: StoredPool, coder: any PoolCoding,
+        initialPeers: [PeerDescription], facts: ServerFacts,
         restorer: DomainRestorer? = nil, seed: UInt64, now: AgentTime
     ) throws(PoolStateDecodingError) {
         self.identity = identity
         self.settings = settings
-        self.decoder = decoder
+        self.coder = coder
         self.now = now
         if let failure = stored.failure { throw failure }
         state = stored.state
         raft = RaftNode(
             id: identity.server, settings: settings.raft, stored: stored.raft, seed: seed, now: now.monotonic,
-            checksStateSnapshots: true, encode: encode)
+            checksStateSnapshots: true, encode: { coder.bytes(of: $0) })
         duties = MasterDuties()
-        self.initialPeers = initialPeers.filter { $0.server != identity.server }.sorted { $0.server < $1.server }
-        storedPeers = InterimPeers(stored.preview)
+        peers = PeerList(of: identity.server, initial: initialPeers, preview: stored.preview)
         storedServer = stored.preview.servers[identity.server]
         storedState = stored.raft.entries.isEmpty ? nil : stored.preview
-        peers = self.initialPeers
         isolation = IsolationNotice(lastLed: now.monotonic)
         mastershipStatus = MastershipStatus(raft.status, isReady: false)
         nextDuty = now.monotonic
@@ -119,8 +108,10 @@ package struct Agent: Sendable {
             halt(known.refusal(ofHardware: identity.hardware), &effects)
             return effects
         }
+        checkFormat(&effects)
+        guard !isHalted else { return effects }
         refreshPeers(&effects)
-        if !effects.contains(where: { if case .peersChanged = $0 { true } else { false } }) { effects.append(.peersChanged(peers)) }
+        if !effects.contains(where: { if case .peersChanged = $0 { true } else { false } }) { effects.append(.peersChanged(peers.all)) }
         // Browsers must also trust a server that finds no master.
         useCertificate(of: storedState ?? state, &effects)
         reconciler.requestListing(&effects)
@@ -163,11 +154,12 @@ package struct Agent: Sendable {
         case .writeCompleted(let sequence): drive(.writeCompleted(sequence: sequence), &effects)
         case .entriesRead(let first, let entries): entriesRead(from: first, entries, &effects)
         case .stateSnapshotEncoded(let index, let data): stateSnapshotEncoded(index: index, data: data, &effects)
+        case .digestComputed(let index, let digest): digestComputed(digest, at: index, &effects)
         case .submit(let request, let command, let principal, let reason, let idempotency, let expected):
             submit(request, command, principal: principal, reason: reason, idempotency: idempotency, expected: expected, &effects)
         case .together(let requests): take(requests, &effects)
         case .read(let request, let consistency): read(request, consistency, &effects)
-        case .readProgress(let reader): readProgress(reader, &effects)
+        case .readProgress(let reader): progress.read(reader, state, progressPass, settings, &effects)
         case .abandoned(let request): requests.abandon(request)
         case .domainsListed(let domains, let number):
             if reconciler.listed(domains, number: number, at: now.monotonic, &effects) { isReportDue = true }
@@ -210,7 +202,7 @@ package struct Agent: Sendable {
         keepStarts()
         reconciler.keepListing(at: now.monotonic, every: settings.listInterval, &effects)
         keepStopping(&effects)
-        forgetToldMembers(&effects)
+        if peers.dropOldLists(state, leader: raft.status.leader, at: now.monotonic) { refreshPeers(&effects) }
         askForMembers(&effects)
         reportIsolation(&effects)
         keepLeaderlessState()
@@ -269,15 +261,18 @@ package struct Agent: Sendable {
         case .committedEntry: break
         case .newerCommittedEntry(let index): receiveNewerCommittedEntry(index, from: sender, &effects)
         case .membersWanted(let lastIndex, let lastTerm): tellMembers(to: sender, lastIndex, lastTerm, &effects)
-        case .progress(let session, let tasks): heardProgress(tasks, session: session, of: sender)
-        case .progressWanted: progressWanted(by: sender, &effects)
-        case .progressTold(let tasks): progressTold(tasks, by: sender, &effects)
+        case .progress(let session, let tasks): progress.receive(tasks, session: session, of: sender, state, progressPass)
+        case .progressWanted: progress.answer(sender, state, progressPass, &effects)
+        case .progressTold(let tasks): progress.receiveAnswer(tasks, from: sender, progressPass, &effects)
         case .clock(let wall): clocks.note(wall, of: sender, at: now.monotonic)
         case .session(let session): heardSession(session, of: sender)
         case .relay(let inner, let peer): passOn(inner, from: sender, to: peer, &effects)
         case .relayed(let inner, let origin):
             if accepts(inner, from: origin, through: sender) { receive(inner, from: origin, &effects) }
-        case .members(let members, let index): toldMembers(members, index: index, by: sender, &effects)
+        case .members(let members, let index):
+            if peers.take(members, index: index, from: sender, at: now.monotonic, lifetime: settings.membersTimeout) {
+                refreshPeers(&effects)
+            }
         }
     }
 

@@ -45,6 +45,8 @@ package enum AgentInput: Sendable {
     case entriesRead(from: LogIndex, [RaftEntry])
     /// The state at this index was encoded for a snapshot.
     case stateSnapshotEncoded(index: LogIndex, data: [UInt8])
+    /// The answer to `.computeDigest`.
+    case digestComputed(index: LogIndex, digest: UInt64)
     /// The answer to `.decodeStateSnapshot`.
     indirect case stateSnapshotDecoded(index: LogIndex, Result<PoolState, PoolStateDecodingError>)
     /// A member has reported that this server is out of the pool for good.
@@ -149,6 +151,8 @@ package enum AgentEffect: Sendable {
     case send(PeerMessage, to: ServerID)
     /// Encode this state, then give `.stateSnapshotEncoded`.
     indirect case encodeStateSnapshot(PoolState, index: LogIndex)
+    /// Compute `PoolCoding.digest(of:)` outside the event loop, then give `.digestComputed`.
+    indirect case computeDigest(ComparedState)
     /// Decode these bytes of the master's snapshot, then give `.stateSnapshotDecoded`.
     case decodeStateSnapshot([UInt8], index: LogIndex)
     case answerWrite(ClientRequestID, WriteAnswer)

@@ -117,7 +117,8 @@ extension Agent {
         let choice = VoterChoice(
             master: identity.server, state.settings, silence: { duties.silence(of: $0, at: now.monotonic) }, among: active
         ) {
-            raft.isCaughtUp($0) && $1 < settings.unreachableAfter
+            // A new server has the first format until its HELLO. If its agent is too old, that agent ends, so it must get no vote.
+            raft.isCaughtUp($0) && $1 < settings.unreachableAfter && state.servers[$0]?.formatVersion ?? 0 >= state.formatVersion
         }
         let voters = choice.voters(present: present)
         let learners = active.filter { !voters.contains($0) }
@@ -135,7 +136,7 @@ extension Agent {
     /// Returns the command that raises the format version, if all members support a newer one.
     private func formatReport() -> MissingReport? {
         let announced = state.servers.values.filter { !$0.isRemoved }.map(\.formatVersion).min() ?? state.formatVersion
-        let version = min(announced, PoolState.newestFormatVersion)
+        let version = min(announced, coder.newestFormat)
         guard version > state.formatVersion else { return nil }
         return MissingReport(subject: .format, command: .raiseFormat(version: version), principal: .master(identity.server))
     }

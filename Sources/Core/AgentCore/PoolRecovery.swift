@@ -23,16 +23,17 @@ package struct PoolRecovery: Sendable {
     package let lastChange: PoolTime
     /// The term of the new entries.
     private let term: Term
+    private let coder: any PoolCoding
 
     /// - Parameters:
     ///   - stored: everything that is on this server's disk.
     ///   - server: the number of this server.
     package init(
-        of stored: RaftStoredState, on server: ServerID, decoder: any PoolStateDecoding
+        of stored: RaftStoredState, on server: ServerID, coder: any PoolCoding
     ) throws(PoolRecoveryRefusal) {
         var base = PoolState()
         if let stateSnapshot = stored.stateSnapshot {
-            do throws(PoolStateDecodingError) { base = try decoder.decode(stateSnapshot.data) } catch {
+            do throws(PoolStateDecodingError) { base = try coder.decode(stateSnapshot.data) } catch {
                 throw .unreadable(
                     error.ofStoredStateSnapshot(
                         advice: "The pool cannot be recovered from this server. Run `ovm pool recover` on a different server."
@@ -44,6 +45,7 @@ package struct PoolRecovery: Sendable {
         let voters = Self.configuration(in: stored).allVoters
         guard voters != [server] else { throw .onlyVoter }
         let others = state.activeServers.filter { $0.id != server }.sorted { $0.name < $1.name }
+        self.coder = coder
         poolName = pool.name
         self.server = own
         lostVoters = voters.filter { $0 != server }.compactMap { state.servers[$0] }.sorted { $0.name < $1.name }
@@ -74,7 +76,7 @@ package struct PoolRecovery: Sendable {
             sequence: 1, hardState: RaftHardState(term: term, votedFor: server.id),
             entries: [
                 RaftEntry(index: lastIndex.next, term: term, content: .configuration(voters), size: 64),
-                RaftEntry(index: lastIndex.next.next, term: term, content: .command(report), size: report.approximateSize),
+                RaftEntry(index: lastIndex.next.next, term: term, content: .command(report), size: coder.size(of: report)),
             ])
     }
 }

@@ -90,7 +90,7 @@ extension Agent {
         return .hello(
             ServerHello(
                 server: identity.server, session: server.session.next, boot: identity.boot, run: identity.run, storage: identity.storage,
-                hardware: identity.hardware, formatVersion: PoolState.newestFormatVersion, agentVersion: identity.version, facts: facts,
+                hardware: identity.hardware, formatVersion: coder.newestFormat, agentVersion: identity.version, facts: facts,
                 unmanagedDomains: unmanagedDomains(among: domains), addresses: settings.addresses))
     }
 

@@ -22,9 +22,6 @@ package struct PoolSettings: Hashable, Sendable {
     package var voters: [ServerID] = []
     /// The time after which a caught-up server replaces a silent voter.
     package var voterReplacement: Duration = .seconds(600)
-    /// Declarations of shared storage that older versions have stored. Nothing reads them any more, because storage has an identity. They
-    /// stay, so that old entries and snapshots keep their meaning and their digest.
-    package var sharedPaths: [String] = []
     /// Devices and folders whose files accounts without the role administrator may use as disks. Absolute paths in their shortest spelling,
     /// sorted.
     package var allowedDiskPaths: [String] = []

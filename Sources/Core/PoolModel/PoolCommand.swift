@@ -113,10 +113,12 @@ package final class PoolEntry: Hashable, Sendable {
     /// The index of the last change of the command's target, as the caller knows it. The command is refused if the target has changed
     /// since. Nil if the caller does not check this.
     package let expected: LogIndex?
+    /// The encoding of the other properties, on the way to the log. Nil if nobody has kept it. The core reads only its length.
+    package let bytes: [UInt8]?
 
     package init(
         command: PoolCommand, principal: Principal, proposedAt: PoolTime, reason: String = "", request: RequestIdentity? = nil,
-        idempotency: IdempotencyKey? = nil, expected: LogIndex? = nil
+        idempotency: IdempotencyKey? = nil, expected: LogIndex? = nil, bytes: [UInt8]? = nil
     ) {
         self.command = command
         self.principal = principal
@@ -125,6 +127,14 @@ package final class PoolEntry: Hashable, Sendable {
         self.request = request
         self.idempotency = idempotency
         self.expected = expected
+        self.bytes = bytes
+    }
+
+    /// Returns the same entry with its encoding.
+    package func keeping(_ bytes: [UInt8]) -> PoolEntry {
+        PoolEntry(
+            command: command, principal: principal, proposedAt: proposedAt, reason: reason, request: request, idempotency: idempotency,
+            expected: expected, bytes: bytes)
     }
 
     /// Returns the same entry with another command.

@@ -268,9 +268,6 @@ package struct PoolSettingsChange: Hashable, Sendable {
     package let voterLimit: Int?
     /// The time after which a caught-up server replaces a silent voter. Whole seconds, 10 s to 30 days.
     package let voterReplacement: Duration?
-    /// Only entries of older versions have these. See `PoolSettings.sharedPaths`.
-    package let sharedPaths: [String]
-    package let unsharedPaths: [String]
     /// Devices and folders that are released to users, and those that are withdrawn from them. Absolute paths.
     package let allowedDiskPaths: [String]
     package let disallowedDiskPaths: [String]
@@ -280,15 +277,13 @@ package struct PoolSettingsChange: Hashable, Sendable {
     package let voters: [MemberReference]?
 
     package init(
-        overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil, sharedPaths: [String] = [],
-        unsharedPaths: [String] = [], allowedDiskPaths: [String] = [], disallowedDiskPaths: [String] = [], correctsTime: Bool = false,
+        overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil,
+        allowedDiskPaths: [String] = [], disallowedDiskPaths: [String] = [], correctsTime: Bool = false,
         voters: [MemberReference]? = nil
     ) {
         self.overcommitRatio = overcommitRatio
         self.voterLimit = voterLimit
         self.voterReplacement = voterReplacement
-        self.sharedPaths = sharedPaths
-        self.unsharedPaths = unsharedPaths
         self.allowedDiskPaths = allowedDiskPaths
         self.disallowedDiskPaths = disallowedDiskPaths
         self.correctsTime = correctsTime

@@ -84,14 +84,13 @@ package enum PoolLimits {
     package static let failedChecks = 64
     /// The size of all facts that a server reports. Its HELLO must fit into one log entry.
     package static let factsBytes = 256 * 1024
-    /// The size of a log entry, as `approximateSize` counts it. It is half of the frame (1 MiB) that carries the entry to the other
-    /// servers.
+    /// The size of a log entry, with its envelope. It is half of the frame (1 MiB) that carries the entry to the other servers.
     package static let entryBytes = 512 * 1024
+    /// The bytes around an encoded command in an append: index, term, size and lengths, each at its longest.
+    package static let entryEnvelopeBytes = 40
     /// The timeout for a guest that was asked to shut down.
     package static let stopTimeout: ClosedRange<Duration> = .seconds(1)...(.seconds(24 * 60 * 60))
     package static let overcommitRatio = 1...64
-    /// The declarations of shared storage of older versions.
-    package static let sharedPaths = 64
     /// Devices and folders that are released to users.
     package static let allowedDiskPaths = 64
     /// The values of `Repository.overcommitPercent`.

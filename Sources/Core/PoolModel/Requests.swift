@@ -93,6 +93,44 @@ package enum GroupRequest: Hashable, Sendable {
     case delete
 }
 
+// An agent ends if the log has a command that it cannot read. So each command has a minimum format, and no agent proposes a command while
+// the pool's format is lower. A new field of an old command needs a case of its own here, with a `where` clause.
+extension PoolCommand {
+    /// The newest data format of this program. The master raises the pool's format when all agents support a newer one.
+    package static let newestFormat = 1
+
+    /// The oldest data format that has this command. The switch has no default, so that the compiler asks about each new command.
+    package var minimumFormat: Int {
+        switch self {
+        case .createPool, .raiseFormat, .recoverPool, .changeSettings, .cancelTask, .createMachine, .createRule, .createAccount,
+            .createGroup, .addRepository, .createVolume, .createTemplate, .hello, .released, .sessionBlocked, .serverFacts,
+            .unmanagedDomains, .reachability, .observed, .migrationReported, .leftoverGone, .savedStateRemoved, .storageReported,
+            .disksResolved, .rotateAuthority, .replaceAuthority, .setCertificate, .createToken, .revokeToken, .join:
+            1
+        case .machine(_, let request):
+            switch request {
+            case .start, .stop, .reboot, .pause, .unpause, .suspend, .resume, .migrate, .change, .changeDevice, .putTag, .deleteTag,
+                .openConsole, .resetStatus, .lock, .assign, .delete:
+                1
+            }
+        case .account(_, let request):
+            switch request {
+            case .revoke, .replaceToken, .addToken, .removeToken, .setPassword, .setLocked, .setRole, .setGroups, .setExpiry,
+                .setExternalIdentity:
+                1
+            }
+        case .server(_, .maintenance), .server(_, .declareDead), .server(_, .remove): 1
+        case .rule(_, .change), .rule(_, .delete): 1
+        case .group(_, .rename), .group(_, .setQuota), .group(_, .delete): 1
+        case .repository(_, .rename), .repository(_, .overcommit), .repository(_, .emptyBin), .repository(_, .remove): 1
+        case .volume(_, .resize), .volume(_, .approve), .volume(_, .rename), .volume(_, .assign), .volume(_, .adoptFile),
+            .volume(_, .delete):
+            1
+        case .template(_, .approve), .template(_, .delete): 1
+        }
+    }
+}
+
 // Requests by number, for callers that have looked the object up.
 extension PoolCommand {
     package static func startMachine(_ id: VirtualMachineID) -> PoolCommand { .machine(.numbered(id), .start) }

@@ -6,8 +6,6 @@ package struct DiskClaimTable: Equatable, Sendable {
     package private(set) var all: [VirtualMachineID: [DiskClaim]] = [:]
     private var byRoot: [String: Set<VirtualMachineID>] = [:]
     private var byFile: [String: Set<VirtualMachineID>] = [:]
-    /// The sum of the digests of all machines.
-    private(set) var digest: UInt64 = 0
 
     package subscript(machine: VirtualMachineID) -> [DiskClaim] { all[machine] ?? [] }
 
@@ -44,13 +42,11 @@ package struct DiskClaimTable: Equatable, Sendable {
         let (former, claims) = (self[machine], claims.filter { !$0.parts.isEmpty || !$0.files.isEmpty })
         guard former != claims else { return }
         for claim in former {
-            digest &-= claim.digest(of: machine)
             for part in claim.parts { Self.remove(machine, at: String(part.root), from: &byRoot) }
             for file in claim.files { Self.remove(machine, at: file, from: &byFile) }
         }
         all[machine] = claims.isEmpty ? nil : claims
         for claim in claims {
-            digest &+= claim.digest(of: machine)
             for part in claim.parts { byRoot[String(part.root), default: []].insert(machine) }
             for file in claim.files { byFile[file, default: []].insert(machine) }
         }
@@ -59,15 +55,5 @@ package struct DiskClaimTable: Equatable, Sendable {
     private static func remove(_ machine: VirtualMachineID, at key: String, from index: inout [String: Set<VirtualMachineID>]) {
         index[key]?.remove(machine)
         if index[key]?.isEmpty == true { index[key] = nil }
-    }
-}
-
-extension DiskClaim {
-    fileprivate func digest(of machine: VirtualMachineID) -> UInt64 {
-        var digest = StateDigest()
-        digest.add(machine.number)
-        digest.add(parts.count)
-        for text in [path] + parts.map(\.text) + files { digest.add(text) }
-        return digest.result
     }
 }

@@ -17,6 +17,9 @@ package struct EventHistory: Sendable {
     /// All stored events, oldest first. This is a copy.
     package var events: [PoolEvent] { merged(from: 0, 0, most: count) { _ in true } }
 
+    /// The same history without the events themselves.
+    var emptied: EventHistory { EventHistory(restoring: [], droppedUpTo: droppedUpTo, tagsDroppedUpTo: tagsDroppedUpTo, digest: digest) }
+
     init() {}
 
     init(restoring events: [PoolEvent], droppedUpTo: LogIndex, tagsDroppedUpTo: LogIndex, digest: UInt64) {

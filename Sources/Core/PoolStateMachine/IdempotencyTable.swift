@@ -10,9 +10,6 @@ struct IdempotencyTable: Hashable, Sendable {
     /// The sum of the keys' digests, updated with each change. Otherwise each comparison of states would read many thousand keys.
     private(set) var digest: UInt64 = 0
 
-    /// The largest number of keys that the state's digest reads one by one. For a larger table it uses ``digest``.
-    static let readThrough = 10_000
-
     var count: Int { order.count }
 
     /// The keys in the order in which they expire.
@@ -68,5 +65,37 @@ struct IdempotencyTable: Hashable, Sendable {
         guard let oldest = order.popFirst(), let key = kept.removeValue(forKey: oldest) else { return }
         digest &-= key.digest
         countOfPrincipal[key.principal] = countOfPrincipal[key.principal].flatMap { $0 > 1 ? $0 - 1 : nil }
+    }
+}
+
+extension KeptIdempotencyKey {
+    /// The digest of this key alone.
+    fileprivate var digest: UInt64 {
+        var digest = StateDigest()
+        digest.add(principal)
+        digest.add(key)
+        digest.add(request.bytes)
+        digest.add(UInt64(bitPattern: expiresAt.milliseconds))
+        switch outcome {
+        case .done(let result): digest.add(result.number)
+        case .refused(let refusal): digest.add(refusal.type.rawValue)
+        }
+        return digest.result
+    }
+}
+
+extension CommandResult {
+    /// The number of the new object. The request decides its kind.
+    fileprivate var number: UInt64 {
+        switch self {
+        case .none: 0
+        case .server(let id): id.number
+        case .machine(let id): id.number
+        case .task(let id): id.number
+        case .token(let id): id.number
+        case .account(let id): id.number
+        case .group(let id): id.number
+        case .rule(let id): id.number
+        }
     }
 }

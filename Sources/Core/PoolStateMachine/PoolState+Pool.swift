@@ -27,15 +27,17 @@ extension PoolState {
             throw Refused(.formatNotRaised, "The pool already uses data format \(formatVersion). Nothing needs to be done.")
         }
         let unready = activeServers.filter { $0.formatVersion < version }
-        guard unready.isEmpty else {
-            let names = unready.map(\.name.text).joined(separator: ", ")
-            throw Refused(
-                .formatNotRaised,
-                "Data format \(version) is not supported by these servers: \(names). Install the newest agent on them first.")
-        }
+        guard unready.isEmpty else { throw Self.unsupported(format: version, by: unready) }
         formatVersion = version
         note(entry, .pool, pool?.name ?? "", .formatRaised, "The pool now uses data format \(version).")
         return .none
+    }
+
+    static func unsupported(format version: Int, by servers: [Server]) -> Refused {
+        let names = servers.map(\.name.text).joined(separator: ", ")
+        return Refused(
+            .formatNotRaised,
+            "Data format \(version) is not supported by these servers: \(names). Install the newest agent on them first.")
     }
 
     /// Records that an operator started the pool again on one server. The servers that were left out must join again.
@@ -68,7 +70,6 @@ extension PoolState {
         settings.overcommitRatio = change.overcommitRatio ?? former.overcommitRatio
         settings.voterLimit = change.voterLimit ?? former.voterLimit
         settings.voterReplacement = change.voterReplacement ?? former.voterReplacement
-        settings.sharedPaths = Self.paths(former.sharedPaths, adding: change.sharedPaths, removing: change.unsharedPaths)
         settings.allowedDiskPaths = Self.paths(
             former.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
         guard settings != former else { return .none }
@@ -98,26 +99,6 @@ extension PoolState {
         let removed = Set(removed.map { StoragePath.normalized($0) })
         let kept = Set(former).subtracting(removed).union(added.map { StoragePath.normalized($0) })
         return kept.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
-    }
-
-    private func checkSharedPaths(_ change: PoolSettingsChange) throws(Refused) {
-        for path in change.sharedPaths + change.unsharedPaths {
-            guard StoragePath.isAbsolute(path), !StoragePath.climbs(path), path.utf8.count <= PoolLimits.pathBytes else {
-                throw Refused(
-                    .invalidValue,
-                    """
-                    A shared storage path must be absolute, must not contain "..", and can have at most \(PoolLimits.pathBytes) bytes. \
-                    Enter the path that all servers use, for example /dev/mapper/san.
-                    """)
-            }
-        }
-        let count = change.sharedPaths.count + change.unsharedPaths.count
-        let present = Self.paths(settings.sharedPaths, adding: change.sharedPaths, removing: change.unsharedPaths)
-        guard max(count, present.count) <= PoolLimits.sharedPaths else {
-            throw Refused(
-                .invalidValue,
-                "A pool can have at most \(PoolLimits.sharedPaths) shared storage paths. Replace several of them with their parent folder.")
-        }
     }
 
     /// The folders of the system. A user who may name a file there as a disk is root on the server.
@@ -175,7 +156,6 @@ extension PoolState {
     }
 
     private func check(_ change: PoolSettingsChange) throws(Refused) {
-        try checkSharedPaths(change)
         try checkAllowedDiskPaths(change)
         if let ratio = change.overcommitRatio, !PoolLimits.overcommitRatio.contains(ratio) {
             throw Refused(
@@ -215,12 +195,6 @@ extension PoolState {
                 """
                 The setting --voter-replacement was changed from \(before) s to \(now) s.
                 """)
-        }
-        for path in settings.sharedPaths where !former.sharedPaths.contains(path) {
-            texts.append("Storage \(PoolLimits.bounded(path)) is now marked as shared by all servers.")
-        }
-        for path in former.sharedPaths where !settings.sharedPaths.contains(path) {
-            texts.append("Storage \(PoolLimits.bounded(path)) is no longer marked as shared by all servers.")
         }
         for path in settings.allowedDiskPaths where !former.allowedDiskPaths.contains(path) {
             texts.append(

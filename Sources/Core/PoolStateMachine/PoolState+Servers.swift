@@ -49,6 +49,8 @@ extension PoolState {
         }
         if server.run == hello.run, server.session == hello.session, server.isSessionOpen { return .none }
         guard death(ofBoot: hello.boot) == nil else { throw Refused(.serverDeclaredDead, server.refusalOfDeadBoot) }
+        // The agent was replaced by an older one while the format was raised. It ends when it applies that entry.
+        guard hello.formatVersion >= formatVersion else { throw Self.unsupported(format: formatVersion, by: [server]) }
         guard hello.session == server.session.next else {
             throw Refused(
                 .staleSession,

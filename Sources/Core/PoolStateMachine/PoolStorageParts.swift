@@ -1,7 +1,7 @@
 package import PoolModel
 
 /// The managed storage as the content of a snapshot. All lists are sorted by number.
-package struct PoolStorageParts: Sendable {
+package struct PoolStorageParts: Hashable, Sendable {
     package var repositories: [Repository] = []
     package var volumes: [Volume] = []
     package var templates: [Template] = []
@@ -13,15 +13,15 @@ package struct PoolStorageParts: Sendable {
 }
 
 extension PoolStorage {
-    var parts: PoolStorageParts {
+    func parts(in slice: StateSlice) -> PoolStorageParts {
         let content = content
         var parts = PoolStorageParts()
-        parts.repositories = content.repositories.values.sorted { $0.id < $1.id }
-        parts.volumes = content.volumes.values.sorted { $0.id < $1.id }
-        parts.templates = content.templates.values.sorted { $0.id < $1.id }
-        parts.jobs = content.jobs.all.values.sorted { $0.id < $1.id }
+        parts.repositories = slice.of(content.repositories)
+        parts.volumes = content.volumes.values(in: slice)
+        parts.templates = slice.of(content.templates)
+        parts.jobs = slice.of(content.jobs.all)
         parts.nextVolume = content.nextVolume
-        parts.claims = content.claims.all
+        for machine in slice.of(keys: content.claims.all.keys) { parts.claims[machine] = content.claims[machine] }
         return parts
     }
 

@@ -26,13 +26,7 @@ package struct PoolView: Sendable {
     package var appliedIndex: LogIndex { state.appliedIndex }
     package var membersChangedAt: LogIndex { state.membersChangedAt }
     package var overcommitRatio: Int { state.settings.overcommitRatio }
-
-    /// The settings. The declarations of older versions have the paths of disks, and nobody needs them.
-    package var settings: PoolSettings {
-        var settings = state.settings
-        settings.sharedPaths = []
-        return settings
-    }
+    package var settings: PoolSettings { state.settings }
 
     /// The certificate of the pool's authority as PEM text. Nil for the founding authority, which only the servers' files have.
     package var authorityCertificate: [UInt8]? { state.authority.current?.certificate }

@@ -32,7 +32,9 @@ package struct StateDigest: Sendable {
     /// the states of two versions would count as different, and agents would end.
     package mutating func add(sentence: String) { add(!sentence.isEmpty) }
 
-    package mutating func add(_ bytes: [UInt8]) {
+    package mutating func add(_ bytes: [UInt8]) { add(bytes[...]) }
+
+    package mutating func add(_ bytes: ArraySlice<UInt8>) {
         add(bytes.count)
         for byte in bytes { add(byte: byte) }
     }

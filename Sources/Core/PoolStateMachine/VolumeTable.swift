@@ -14,8 +14,6 @@ package struct VolumeTable: Sendable {
     /// The sizes of the volumes of each repository together, without those that have failed.
     private var sizes: [RepositoryID: Mebibytes] = [:]
     private var byGroup: [GroupID: GroupShare] = [:]
-    /// The sum of the digests of all volumes. To compute it anew would read 100,000 volumes.
-    private(set) var digest: UInt64 = 0
 
     /// The volumes of one group together.
     private struct GroupShare: Equatable {
@@ -28,6 +26,8 @@ package struct VolumeTable: Sendable {
     package var count: Int { volumes.count }
     package var isEmpty: Bool { volumes.isEmpty }
     package var values: Dictionary<VolumeID, Volume>.Values { volumes.values }
+
+    func values(in slice: StateSlice) -> [Volume] { slice.of(volumes) }
 
     package subscript(id: VolumeID) -> Volume? { volumes[id] }
 
@@ -87,7 +87,6 @@ package struct VolumeTable: Sendable {
 
     /// A sum of zero has no entry. So equal tables have equal sums, whatever was added and removed before.
     private mutating func add(_ volume: Volume) {
-        digest &+= volume.digestOfState
         if volume.allocation > .zero { sizes[volume.repository] = size(of: volume.repository) + volume.allocation }
         if volume.reserved > .zero { reserved[volume.repository] = reservedSpace(of: volume.repository) + volume.reserved }
         guard let group = volume.group else { return }
@@ -95,7 +94,6 @@ package struct VolumeTable: Sendable {
     }
 
     private mutating func subtract(_ volume: Volume) {
-        digest &-= volume.digestOfState
         let allocated = size(of: volume.repository) - volume.allocation
         sizes[volume.repository] = allocated > .zero ? allocated : nil
         let space = reservedSpace(of: volume.repository) - volume.reserved
@@ -114,7 +112,6 @@ package struct VolumeTable: Sendable {
             return "The stored reservations of the repositories differ from the computed ones."
         }
         if byGroup != other.byGroup { return "The stored disk usage of a group differs from the computed usage." }
-        if digest != other.digest { return "The stored digest of the volumes differs from the computed digest." }
         return nil
     }
 }

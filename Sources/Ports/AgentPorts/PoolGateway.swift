@@ -22,6 +22,9 @@ package protocol PoolGateway: Sendable {
     /// - Returns: the refusal that the entry would get, or nil.
     nonisolated(nonsending) func rehearse(_ entry: PoolEntry) async -> GatewayRead<PoolRefusal?>
 
+    /// The bytes that an entry would take in the log. The entry is encoded for that, in the caller's task.
+    func size(of entry: PoolEntry) -> Int
+
     /// The progress of tasks, by number, as the master knows it. Empty if the master does not answer within half a second.
     func taskProgress() async -> [TaskProgress]
 

@@ -26,6 +26,9 @@ struct PoolAccess: Sendable {
         let usable: Visibility
     }
 
+    /// The bytes that an entry would take in the log.
+    func size(of entry: PoolEntry) -> Int { gateway.size(of: entry) }
+
     // MARK: Reads
 
     /// Finds the caller with this credential.

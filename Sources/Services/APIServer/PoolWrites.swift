@@ -67,14 +67,16 @@ final class PoolWrites: Sendable {
 
     /// Refuses a write before it reaches the log.
     private func admit(_ entry: PoolEntry, by caller: Caller, seenBy visibility: Visibility) async throws(APIRefusal) {
-        if limiter.needsRehearsal(entry, by: caller, at: clock.now().monotonic) {
+        guard caller.hasShares else { return }
+        let size = pool.size(of: entry)
+        if limiter.needsRehearsal(size: size, by: caller, at: clock.now().monotonic) {
             switch await pool.rehearse(entry) {
             case .value(let refusal?, let context): throw await refused(refusal, by: context, entry.command, seenBy: visibility)
             case .value(nil, _): break
             case .refused(let cause, let context): throw .notTaken(cause, context)
             }
         }
-        guard let wait = limiter.admit(entry, by: caller, at: clock.now().monotonic) else { return }
+        guard let wait = limiter.admit(entry.command, size: size, by: caller, at: clock.now().monotonic) else { return }
         throw .tooMany("You are making more than \(APILimits.changesPerSecond) changes per second.", wait: wait)
     }
 

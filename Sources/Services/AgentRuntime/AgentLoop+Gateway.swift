@@ -41,6 +41,8 @@ extension AgentLoop: PoolGateway {
         await confirmedCopy(trying: entry).map { copy, _ in copy.state.refusal(of: entry) }
     }
 
+    package nonisolated func size(of entry: PoolEntry) -> Int { coder.size(of: entry) }
+
     /// Passes a request to the loop, together with those of other tasks.
     ///
     /// The caller first lets the tasks that wait for its thread add their requests. So the loop wakes once for all of them, and they share

@@ -19,6 +19,7 @@ package actor AgentLoop {
     let ports: AgentPortSet
     let log: Logger
     var core: Agent
+    nonisolated let coder: any PoolCoding
 
     private let calls: AsyncStream<OutsideCall>
     private let callQueue: AsyncStream<OutsideCall>.Continuation
@@ -59,6 +60,7 @@ package actor AgentLoop {
         var core = core
         shared = SharedState(core.copyForStaleReads(at: ports.clock.now()))
         self.core = core
+        coder = core.coder
         self.ports = ports
         executor = LoopExecutor(eventLoop)
         self.log = log
@@ -162,7 +164,8 @@ package actor AgentLoop {
             case .readEntries(let first, let last): readEntries(from: first, through: last)
             case .send(let message, let peer): ports.peers.send(message, to: peer)
             case .encodeStateSnapshot(let state, let index): callQueue.yield(.encodeStateSnapshot(state, index: index))
-            case .decodeStateSnapshot(let data, let index): callQueue.yield(.decodeStateSnapshot(data, index: index, core.decoder))
+            case .decodeStateSnapshot(let data, let index): callQueue.yield(.decodeStateSnapshot(data, index: index, coder))
+            case .computeDigest(let state): callQueue.yield(.computeDigest(state, coder))
             case .answerWrite(let client, let answer): answerWrite(client, answer)
             case .answerRead(let client, let answer): answerRead(client, answer, sharing: &confirmed)
             case .answerProgress(let client, let tasks): progressReads.removeValue(forKey: client)?.resume(returning: tasks)

@@ -13,6 +13,7 @@ enum OutsideCall: Sendable {
     case store(StorageAttempt, StorageOperation, cancellation: AsyncStream<Never>)
     case encodeStateSnapshot(PoolState, index: LogIndex)
     case decodeStateSnapshot([UInt8], index: LogIndex, any PoolStateDecoding)
+    case computeDigest(ComparedState, any PoolCoding)
     case makeAuthority
     case useAuthority(PoolAuthority)
 
@@ -42,6 +43,7 @@ enum OutsideCall: Sendable {
             return .stateSnapshotEncoded(index: index, data: ports.stateSnapshots.encode(state))
         case .decodeStateSnapshot(let data, let index, let decoder):
             return .stateSnapshotDecoded(index: index, Result { () throws(PoolStateDecodingError) in try decoder.decode(data) })
+        case .computeDigest(let state, let coder): return .digestComputed(index: state.index, digest: coder.digest(of: state))
         case .makeAuthority: return await ports.authority.makeAuthority().map { .authorityMade($0) }
         case .useAuthority(let authority):
             await ports.authority.useAuthority(authority)

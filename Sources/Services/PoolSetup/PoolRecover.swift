@@ -31,7 +31,7 @@ package struct PoolRecover: Sendable {
     /// - Parameter open: opens the database with this path.
     /// - Throws: also if an agent runs on the data directory.
     package init(
-        directory: DataDirectory, decoder: any PoolStateDecoding, open: (String) throws(LogStoreError) -> any LogStore
+        directory: DataDirectory, coder: any PoolCoding, open: (String) throws(LogStoreError) -> any LogStore
     ) throws(SetupError) {
         let configuration: AgentConfiguration
         let lock: DirectoryLock
@@ -51,7 +51,7 @@ package struct PoolRecover: Sendable {
             throw .storage(error)
         }
         do throws(PoolRecoveryRefusal) {
-            recovery = try PoolRecovery(of: stored, on: ServerID(configuration.server), decoder: decoder)
+            recovery = try PoolRecovery(of: stored, on: ServerID(configuration.server), coder: coder)
         } catch {
             throw .refused(error.message)
         }

@@ -146,13 +146,15 @@ struct PoolChecks {
     }
 
     private mutating func noteDigest() {
-        if reference.appliedIndex.number % Self.digestInterval == 0 { digests[reference.appliedIndex] = reference.digest }
+        if reference.appliedIndex.number % Self.digestInterval == 0 {
+            digests[reference.appliedIndex] = ComparedState(reference).digestInProcess
+        }
     }
 
     /// The expected digest of the state at this index; nil if it is not known.
     mutating func digest(at index: LogIndex) -> UInt64? {
         // All servers are often at the same index, and a digest reads the whole state.
-        if digests[index] == nil, index == reference.appliedIndex { digests[index] = reference.digest }
+        if digests[index] == nil, index == reference.appliedIndex { digests[index] = ComparedState(reference).digestInProcess }
         return digests[index]
     }
 
@@ -160,6 +162,8 @@ struct PoolChecks {
 
     /// Checks a write that was acknowledged to a client against the committed log.
     func acknowledged(_ command: PoolCommand, _ outcome: CommandOutcome, at index: LogIndex) -> String? {
+        // An agent refuses a command of a newer format itself, before the log.
+        if case .refused(let refusal) = outcome, refusal.type == .formatNotRaised { return nil }
         // A master that hears a server takes the session out of a declaration of its death.
         let refused: PoolCommand? =
             if case .server(let server, .declareDead) = command { .server(server, .declareDead(.none)) } else { nil }

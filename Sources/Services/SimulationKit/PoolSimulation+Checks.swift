@@ -104,7 +104,9 @@ extension PoolSimulation {
     private func checkDigest(_ server: SimulatedServer, _ core: Agent) {
         // The agents themselves must find this bug by comparing their digests.
         guard plantedBug != .appliesDifferently else { return }
-        guard let expected = checks.digest(at: core.state.appliedIndex), core.state.digest != expected else { return }
+        guard let expected = checks.digest(at: core.state.appliedIndex), ComparedState(core.state).digestInProcess != expected else {
+            return
+        }
         violated("The state of server \(server.id) at index \(core.state.appliedIndex) differs from the state of the committed log.")
     }
 

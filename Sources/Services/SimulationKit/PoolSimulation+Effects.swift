@@ -19,6 +19,8 @@ extension PoolSimulation {
             case .decodeStateSnapshot(let data, let index):
                 let result = Result { () throws(PoolStateDecodingError) in try coding.decode(data) }
                 queueInput(.stateSnapshotDecoded(index: index, result), for: server, after: random.nanoseconds(100_000...20_000_000))
+            case .computeDigest(let state):
+                queueInput(.digestComputed(index: state.index, digest: server.coder.digest(of: state)), for: server, after: 2_000_000)
             case .answerWrite(let client, let answer): writeAnswered(client, answer)
             case .answerRead(let client, let answer): readAnswered(client, answer, by: server)
             case .listDomains(let number): list(number, on: server)

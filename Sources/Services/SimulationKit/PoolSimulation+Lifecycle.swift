@@ -33,7 +33,7 @@ extension PoolSimulation {
             hardState: RaftHardState(term: Term(1), votedFor: nil), stateSnapshot: nil,
             entries: [
                 RaftEntry(index: LogIndex(1), term: Term(1), content: .configuration(configuration), size: 0),
-                RaftEntry(index: LogIndex(2), term: Term(1), content: .command(entry), size: entry.approximateSize),
+                RaftEntry(index: LogIndex(2), term: Term(1), content: .command(entry), size: WirePoolCoding().size(of: entry)),
             ])
     }
 
@@ -91,9 +91,8 @@ extension PoolSimulation {
             hardware: Self.hardware(server.introduction.storage.high), boot: server.host.boot, run: random.identifier(),
             version: "simulated")
         do {
-            let isWrong = plantedBug == .appliesDifferently && server.id == ServerID(2)
-            let decoder: any PoolStateDecoding = isWrong ? WrongDecoding(coding: coding) : coding
-            let stored = StoredPool(server.disk.stored, decoder: decoder, entriesInMemory: agentSettings.raft.entriesInMemory)
+            server.coder.decodesWrongly = plantedBug == .appliesDifferently && server.id == ServerID(2)
+            let stored = StoredPool(server.disk.stored, decoder: server.coder, entriesInMemory: agentSettings.raft.entriesInMemory)
             var own = agentSettings
             // Now and then a server comes back with other addresses.
             if server.run % 5 == 4 {
@@ -101,8 +100,7 @@ extension PoolSimulation {
                 own.addresses = ServerAddresses(peer: "\(host):8899", query: "\(host):4443")
             }
             var core = try Agent(
-                identity: identity, settings: own, stored: stored, decoder: decoder, encode: { WireEntryCoding().encode($0) },
-                initialPeers: server.initialPeers,
+                identity: identity, settings: own, stored: stored, coder: server.coder, initialPeers: server.initialPeers,
                 facts: facts(of: server, seeing: stored.repositoryPlaces), seed: random.next(), now: server.clock.time(at: now))
             let effects = core.start()
             if let sentence = checks.began(server.id, in: core.raft.term) { violated(sentence) }
@@ -224,17 +222,5 @@ enum SimulatedIdentity {
         let bytes = (0..<32).map { UInt8(truncatingIfNeeded: number >> UInt64(($0 % 8) * 8)) }
         guard let digest = SHA256Digest(bytes: bytes) else { preconditionFailure("32 bytes were not enough for a digest") }
         return digest
-    }
-}
-
-/// A planted bug: the restored state has a different event history than the stored state. Only the digest shows the difference.
-private struct WrongDecoding: PoolStateDecoding {
-    let coding: WireStateSnapshotCoding
-
-    func decode(_ data: [UInt8]) throws(PoolStateDecodingError) -> PoolState {
-        let state = try coding.decode(data)
-        var parts = state.parts
-        parts.eventDigest &+= 1
-        do { return try PoolState(restoring: parts) } catch { return state }
     }
 }

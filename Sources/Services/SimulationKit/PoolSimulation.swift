@@ -49,7 +49,7 @@ package final class PoolSimulation {
         advance(milliseconds: settings.seconds * 1_000)
         if report.violations.isEmpty { recover() }
         report.simulatedNanoseconds = now
-        report.finalDigest = checks.reference.digest
+        report.finalDigest = WirePoolCoding().digest(of: ComparedState(checks.reference))
         return report
     }
 

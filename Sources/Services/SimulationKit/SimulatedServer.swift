@@ -11,6 +11,8 @@ final class SimulatedServer {
     /// The agent; nil while it does not run. Reading it copies the whole value, so use `isRunning` or `examine` where time matters.
     private(set) var core: Agent?
     private(set) var isRunning = false
+    /// The program that the next run of the agent uses.
+    var coder = SimulatedCoding()
     var disk: SimulatedDisk
     var host: SimulatedHostModel
     var requests = HostRequests()

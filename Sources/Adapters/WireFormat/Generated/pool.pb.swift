@@ -729,10 +729,6 @@ nonisolated struct WireChangeSettings: Sendable {
   /// Clears the value of `voterReplacementNanoseconds`. Subsequent reads from it will return its default value.
   mutating func clearVoterReplacementNanoseconds() {self._voterReplacementNanoseconds = nil}
 
-  var sharedPaths: [String] = []
-
-  var unsharedPaths: [String] = []
-
   /// Sets the pool's time to that of the entry.
   var correctsTime: Bool = false
 
@@ -3637,10 +3633,11 @@ nonisolated struct WireEntry: Sendable {
     set {content = .configuration(newValue)}
   }
 
-  var command: WirePoolEntry {
+  /// A PoolEntry. Its bytes are those that the first server wrote.
+  var command: Data {
     get {
       if case .command(let v)? = content {return v}
-      return WirePoolEntry()
+      return Data()
     }
     set {content = .command(newValue)}
   }
@@ -3650,7 +3647,8 @@ nonisolated struct WireEntry: Sendable {
   nonisolated enum OneOf_Content: Equatable, Sendable {
     case noOperation(Bool)
     case configuration(WireConfiguration)
-    case command(WirePoolEntry)
+    /// A PoolEntry. Its bytes are those that the first server wrote.
+    case command(Data)
 
   }
 
@@ -4379,10 +4377,11 @@ nonisolated struct WirePeerFrame: @unchecked Sendable {
     set {_uniqueStorage()._kind = .raft(newValue)}
   }
 
-  var forward: WirePoolEntry {
+  /// A PoolEntry. The master puts these bytes into the log.
+  var forward: Data {
     get {
       if case .forward(let v)? = _storage._kind {return v}
-      return WirePoolEntry()
+      return Data()
     }
     set {_uniqueStorage()._kind = .forward(newValue)}
   }
@@ -4577,7 +4576,8 @@ nonisolated struct WirePeerFrame: @unchecked Sendable {
   nonisolated enum OneOf_Kind: Equatable, Sendable {
     case hello(WirePeerHello)
     case raft(WireRaftMessage)
-    case forward(WirePoolEntry)
+    /// A PoolEntry. The master puts these bytes into the log.
+    case forward(Data)
     case forwardRefused(WireForwardRefused)
     case stateDigest(WireStateDigest)
     /// The sender closes the connection on purpose. This is no sign of a failure.
@@ -6566,9 +6566,10 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
     set {_uniqueStorage()._keys = newValue}
   }
 
-  var digest: UInt64 {
-    get {_storage._digest}
-    set {_uniqueStorage()._digest = newValue}
+  /// The digest of all bytes before it. This field is written last.
+  var checksum: UInt64 {
+    get {_storage._checksum}
+    set {_uniqueStorage()._checksum = newValue}
   }
 
   var rules: [WireRuleState] {
@@ -6622,11 +6623,6 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   var tagEventsDroppedUpTo: UInt64 {
     get {_storage._tagEventsDroppedUpTo}
     set {_uniqueStorage()._tagEventsDroppedUpTo = newValue}
-  }
-
-  var sharedPaths: [String] {
-    get {_storage._sharedPaths}
-    set {_uniqueStorage()._sharedPaths = newValue}
   }
 
   var accounts: [WireAccountState] {
@@ -7963,7 +7959,7 @@ nonisolated extension WireCreatePool: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{3}shared_paths\0\u{3}unshared_paths\0\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7974,8 +7970,6 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularInt64Field(value: &self._overcommitRatio) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self._voterLimit) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self._voterReplacementNanoseconds) }()
-      case 4: try { try decoder.decodeRepeatedStringField(value: &self.sharedPaths) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.unsharedPaths) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.correctsTime) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._voters) }()
       case 90: try { try decoder.decodeRepeatedStringField(value: &self.allowedDiskPaths) }()
@@ -7999,12 +7993,6 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._voterReplacementNanoseconds {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
     } }()
-    if !self.sharedPaths.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.sharedPaths, fieldNumber: 4)
-    }
-    if !self.unsharedPaths.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.unsharedPaths, fieldNumber: 5)
-    }
     if self.correctsTime != false {
       try visitor.visitSingularBoolField(value: self.correctsTime, fieldNumber: 6)
     }
@@ -8024,8 +8012,6 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._overcommitRatio != rhs._overcommitRatio {return false}
     if lhs._voterLimit != rhs._voterLimit {return false}
     if lhs._voterReplacementNanoseconds != rhs._voterReplacementNanoseconds {return false}
-    if lhs.sharedPaths != rhs.sharedPaths {return false}
-    if lhs.unsharedPaths != rhs.unsharedPaths {return false}
     if lhs.correctsTime != rhs.correctsTime {return false}
     if lhs.allowedDiskPaths != rhs.allowedDiskPaths {return false}
     if lhs.disallowedDiskPaths != rhs.disallowedDiskPaths {return false}
@@ -13044,15 +13030,10 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         }
       }()
       case 6: try {
-        var v: WirePoolEntry?
-        var hadOneofValue = false
-        if let current = self.content {
-          hadOneofValue = true
-          if case .command(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
         if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          if self.content != nil {try decoder.handleConflictingOneOf()}
           self.content = .command(v)
         }
       }()
@@ -13086,7 +13067,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     }()
     case .command?: try {
       guard case .command(let v)? = self.content else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
     }()
     case nil: break
     }
@@ -14602,15 +14583,10 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
           }
         }()
         case 3: try {
-          var v: WirePoolEntry?
-          var hadOneofValue = false
-          if let current = _storage._kind {
-            hadOneofValue = true
-            if case .forward(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
+          var v: Data?
+          try decoder.decodeSingularBytesField(value: &v)
           if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
             _storage._kind = .forward(v)
           }
         }()
@@ -14878,7 +14854,7 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
       }()
       case .forward?: try {
         guard case .forward(let v)? = _storage._kind else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
       }()
       case .forwardRefused?: try {
         guard case .forwardRefused(let v)? = _storage._kind else { preconditionFailure() }
@@ -18121,7 +18097,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}digest\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{4}\u{a}shared_paths\0\u{1}accounts\0\u{1}groups\0\u{c}\u{f}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -18145,7 +18121,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _eventDigest: UInt64 = 0
     var _requests: [WireRequestsState] = []
     var _keys: [WireKeyState] = []
-    var _digest: UInt64 = 0
+    var _checksum: UInt64 = 0
     var _rules: [WireRuleState] = []
     var _voterReplacementNanoseconds: Int64? = nil
     var _settingsChangedAt: UInt64? = nil
@@ -18153,7 +18129,6 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _presentAuthority: WireAuthority? = nil
     var _authorityWantedSince: UInt64? = nil
     var _tagEventsDroppedUpTo: UInt64 = 0
-    var _sharedPaths: [String] = []
     var _accounts: [WireAccountState] = []
     var _groups: [WireGroupState] = []
     var _allowedDiskPaths: [String] = []
@@ -18192,7 +18167,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _eventDigest = source._eventDigest
       _requests = source._requests
       _keys = source._keys
-      _digest = source._digest
+      _checksum = source._checksum
       _rules = source._rules
       _voterReplacementNanoseconds = source._voterReplacementNanoseconds
       _settingsChangedAt = source._settingsChangedAt
@@ -18200,7 +18175,6 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _presentAuthority = source._presentAuthority
       _authorityWantedSince = source._authorityWantedSince
       _tagEventsDroppedUpTo = source._tagEventsDroppedUpTo
-      _sharedPaths = source._sharedPaths
       _accounts = source._accounts
       _groups = source._groups
       _allowedDiskPaths = source._allowedDiskPaths
@@ -18247,7 +18221,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 20: try { try decoder.decodeSingularFixed64Field(value: &_storage._eventDigest) }()
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._requests) }()
         case 22: try { try decoder.decodeRepeatedMessageField(value: &_storage._keys) }()
-        case 23: try { try decoder.decodeSingularFixed64Field(value: &_storage._digest) }()
+        case 23: try { try decoder.decodeSingularFixed64Field(value: &_storage._checksum) }()
         case 24: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAddress) }()
         case 25: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._chosenVoters) }()
         case 26: try { try decoder.decodeSingularMessageField(value: &_storage._webCertificate) }()
@@ -18260,7 +18234,6 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._storage) }()
         case 80: try { try decoder.decodeSingularUInt64Field(value: &_storage._tagEventsDroppedUpTo) }()
         case 90: try { try decoder.decodeRepeatedStringField(value: &_storage._allowedDiskPaths) }()
-        case 100: try { try decoder.decodeRepeatedStringField(value: &_storage._sharedPaths) }()
         case 101: try { try decoder.decodeRepeatedMessageField(value: &_storage._accounts) }()
         case 102: try { try decoder.decodeRepeatedMessageField(value: &_storage._groups) }()
         default: break
@@ -18338,8 +18311,8 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._keys.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._keys, fieldNumber: 22)
       }
-      if _storage._digest != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._digest, fieldNumber: 23)
+      if _storage._checksum != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._checksum, fieldNumber: 23)
       }
       if _storage._lastAddress != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._lastAddress, fieldNumber: 24)
@@ -18377,9 +18350,6 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._allowedDiskPaths.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._allowedDiskPaths, fieldNumber: 90)
       }
-      if !_storage._sharedPaths.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._sharedPaths, fieldNumber: 100)
-      }
       if !_storage._accounts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._accounts, fieldNumber: 101)
       }
@@ -18416,7 +18386,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._eventDigest != rhs_storage._eventDigest {return false}
         if _storage._requests != rhs_storage._requests {return false}
         if _storage._keys != rhs_storage._keys {return false}
-        if _storage._digest != rhs_storage._digest {return false}
+        if _storage._checksum != rhs_storage._checksum {return false}
         if _storage._rules != rhs_storage._rules {return false}
         if _storage._voterReplacementNanoseconds != rhs_storage._voterReplacementNanoseconds {return false}
         if _storage._settingsChangedAt != rhs_storage._settingsChangedAt {return false}
@@ -18424,7 +18394,6 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._presentAuthority != rhs_storage._presentAuthority {return false}
         if _storage._authorityWantedSince != rhs_storage._authorityWantedSince {return false}
         if _storage._tagEventsDroppedUpTo != rhs_storage._tagEventsDroppedUpTo {return false}
-        if _storage._sharedPaths != rhs_storage._sharedPaths {return false}
         if _storage._accounts != rhs_storage._accounts {return false}
         if _storage._groups != rhs_storage._groups {return false}
         if _storage._allowedDiskPaths != rhs_storage._allowedDiskPaths {return false}

@@ -242,8 +242,8 @@ struct AgentProcess {
         // The first facts have the repositories already. Otherwise the storage tasks of this server would wait for the next ones.
         let facts = try await hypervisor.facts(seeing: stored.repositoryPlaces, through: volumes)
         let core = try Agent(
-            identity: identity, settings: configuration.agentSettings, stored: stored, decoder: WireStateSnapshotCoding(),
-            encode: { WireEntryCoding().encode($0) }, initialPeers: configuration.peerDescriptions, facts: facts,
+            identity: identity, settings: configuration.agentSettings, stored: stored, coder: WirePoolCoding(),
+            initialPeers: configuration.peerDescriptions, facts: facts,
             restorer: await hypervisor.domainRestorer(), seed: identity.run.low, now: clock.now())
         let ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: network, transfers: network, clock: clock,

@@ -51,7 +51,7 @@ struct PoolRecoverCommand: AsyncParsableCommand {
     func run() async throws {
         let directory = DataDirectory(data)
         do {
-            let recovery = try PoolRecover(directory: directory, decoder: WireStateSnapshotCoding()) { path throws(LogStoreError) in
+            let recovery = try PoolRecover(directory: directory, coder: WirePoolCoding()) { path throws(LogStoreError) in
                 try SQLitePoolStorage(path: path, coding: WireEntryCoding())
             }
             do {

@@ -1,4 +1,3 @@
-import AgentCore
 import APIDocuments
 import PoolModel
 import Synchronization
@@ -15,9 +14,8 @@ final class WriteRateLimiter: Sendable {
 
     /// Whether a write must be tried on a copy of the state, so that a refusal costs no entry. A rehearsal costs a round of messages and a
     /// copy, so the small writes of a user without recent refusals need none.
-    func needsRehearsal(_ entry: PoolEntry, by caller: Caller, at now: MonotonicInstant) -> Bool {
-        guard caller.hasShares else { return false }
-        return caller.role < .user || entry.approximateSize > APILimits.changeCostBytes
+    func needsRehearsal(size: Int, by caller: Caller, at now: MonotonicInstant) -> Bool {
+        caller.role < .user || size > APILimits.changeCostBytes
             || counts.withLock { $0.doubted[caller.payer].map { now < $0 } ?? false }
     }
 
@@ -29,9 +27,9 @@ final class WriteRateLimiter: Sendable {
     }
 
     /// Counts a change. Returns how long to wait if there are too many, otherwise nil.
-    func admit(_ entry: PoolEntry, by caller: Caller, at now: MonotonicInstant) -> Duration? {
-        guard caller.hasShares, !entry.command.writesTag else { return nil }
-        let cost = min(APILimits.changeBurst, 1 + entry.approximateSize / APILimits.changeCostBytes)
+    func admit(_ command: PoolCommand, size: Int, by caller: Caller, at now: MonotonicInstant) -> Duration? {
+        guard !command.writesTag else { return nil }
+        let cost = min(APILimits.changeBurst, 1 + size / APILimits.changeCostBytes)
         return counts.withLock { $0.changes.take(caller.payer, cost, at: now) }
     }
 }
