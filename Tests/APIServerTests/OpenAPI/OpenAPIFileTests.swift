@@ -6,7 +6,7 @@ import Testing
 
 @Suite("The OpenAPI document in the repository")
 struct OpenAPIFileTests {
-    private static let root = URL(filePath: #filePath).appending(path: "../../../..").standardized
+    private static let root = (0..<4).reduce(URL(filePath: #filePath).absoluteURL) { url, _ in url.deletingLastPathComponent() }
 
     @Test("is the document that the program serves; `make openapi` updates it")
     func isCurrent() async throws {
