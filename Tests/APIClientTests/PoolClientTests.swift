@@ -103,7 +103,7 @@ struct PoolClientTests {
             let explanation = try await client.explain("web01", memoryMiB: 65_536, without: ["alpha", "beta"])
 
             #expect(explanation == ExplanationDocument(machine: "web01", chosen: nil, servers: []))
-            #expect(server.heard.map(\.path) == ["/v1/vms/web01/explain?memoryMiB=65536&without=alpha,beta"])
+            #expect(server.heard.map(\.path) == ["/v1/vms/web01/explain?memoryMiB=65536&without=alpha%2Cbeta"])
         }
     }
 
