@@ -77,7 +77,7 @@ let core: [Target] = [
     module("MachineLifecycle", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module(
         "PoolStateMachine", layer: "Core", mayImport: ["PoolModel", "Placement", "MachineLifecycle", "DequeModule"], settings: fast),
-    module("VMConfigFile", layer: "Core", settings: fast),
+    module("VMConfigFile", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module(
         "AgentCore", layer: "Core", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
         settings: fast),
@@ -86,6 +86,7 @@ let core: [Target] = [
 let ports: [Target] = [
     module("AgentPorts", layer: "Ports", mayImport: ["PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"]),
     module("APIDocuments", layer: "Ports", mayImport: ["PoolModel"]),
+    module("PoolMessages", layer: "Ports", mayImport: ["PoolModel"]),
 ]
 
 let adapters: [Target] = [
@@ -132,7 +133,8 @@ let services: [Target] = [
     module(
         "AgentRuntime", layer: "Services",
         mayImport: [
-            "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "WireFormat", "EventLoops", "OpenSSLTransport",
+            "PoolMessages", "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "WireFormat", "EventLoops",
+            "OpenSSLTransport",
             "ConsoleStreams", "Logging", "NIOCore", "NIOPosix", "CoreMetrics",
         ]),
     module(
@@ -144,7 +146,7 @@ let services: [Target] = [
     module(
         "APIServer", layer: "Services",
         mayImport: [
-            "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
+            "PoolMessages", "AgentPorts", "AgentCore", "APIDocuments", "PoolModel", "MachineLifecycle", "PoolStateMachine", "Placement",
             "VMConfigFile", "CZlib", "UsageRecords", "WebPages", "SystemBasics",
             "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "Logging", "CoreMetrics",
             "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOHTTP1", "NIOTLS", "NIOFoundationEssentialsCompat",
@@ -154,7 +156,8 @@ let services: [Target] = [
     module(
         "APIClient", layer: "Services",
         mayImport: [
-            "AgentPorts", "PoolModel", "APIDocuments", "VMConfigFile", "OpenSSLTransport", "ConsoleStreams", "NIOCore", "NIOPosix",
+            "PoolMessages", "AgentPorts", "PoolModel", "APIDocuments", "VMConfigFile", "OpenSSLTransport", "ConsoleStreams", "NIOCore",
+            "NIOPosix",
             "NIOHTTP1", "NIOTLS",
             "NIOFoundationEssentialsCompat", "SystemBasics",
         ]),
@@ -178,7 +181,8 @@ let services: [Target] = [
     module(
         "SimulationKit", layer: "Services",
         mayImport: [
-            "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "Placement", "WireFormat", "SimulatedHost",
+            "PoolMessages", "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "Placement", "WireFormat",
+            "SimulatedHost",
             "DequeModule",
         ],
         // Checks for overlapping access take 4 % of a simulation. No agent runs this module, and the tests keep the checks.
@@ -207,7 +211,7 @@ let testTargets: [Target] = [
     tests(of: "PoolModel"),
     tests(of: "RaftCore", alsoImport: ["PoolModel"]),
     tests(of: "Placement", alsoImport: ["PoolModel"]),
-    tests(of: "PoolStateMachine", alsoImport: ["PoolModel", "Placement", "MachineLifecycle"]),
+    tests(of: "PoolStateMachine", alsoImport: ["PoolModel", "PoolMessages", "Placement", "MachineLifecycle"]),
     tests(of: "VMConfigFile", alsoImport: ["PoolModel"], exclude: ["Samples"]),
     tests(of: "AgentCore", alsoImport: ["PoolModel", "RaftCore", "PoolStateMachine", "MachineLifecycle"]),
     tests(of: "OpenSSLTransport", alsoImport: ["PoolModel", "NIOCore", "NIOPosix", "NIOEmbedded", "NIOTLS", "COpenSSL"]),
@@ -243,6 +247,7 @@ let testTargets: [Target] = [
     tests(
         of: "APIServer",
         alsoImport: [
+            "PoolMessages",
             "AgentPorts", "APIDocuments", "OpenSSLTransport", "ConsoleStreams", "PrometheusMetrics", "AgentCore", "PoolModel",
             "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix",
             "CZlib",
@@ -265,7 +270,7 @@ let testTargets: [Target] = [
     tests(of: "ServerDoctor", alsoImport: ["APIClient", "APIDocuments", "PoolModel", "ServerEnvironment"]),
     tests(
         of: "SimulationKit",
-        alsoImport: ["PoolModel", "RaftCore", "AgentCore", "PoolStateMachine", "SimulatedHost", "VMConfigFile"],
+        alsoImport: ["PoolModel", "PoolMessages", "RaftCore", "AgentCore", "PoolStateMachine", "SimulatedHost", "VMConfigFile"],
         exclude: ["Scenarios"]),
     .testTarget(
         name: "EndToEndTests",

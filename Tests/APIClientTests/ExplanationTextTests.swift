@@ -1,3 +1,4 @@
+import PoolModel
 import APIDocuments
 import Testing
 
@@ -26,7 +27,7 @@ struct ExplanationTextTests {
         var check = MigrationCheckDocument(
             machine: "web01", from: "alpha", chosen: nil, isLive: true, blockedReason: nil,
             servers: [ServerExplanationDocument(server: "beta", score: 1, shares: nil, refusal: nil)])
-        check.remedy = "Choose beta."
+        check.remedy = RemedyDocument(text: "Choose beta.")
 
         #expect(
             ExplanationText.text(of: check).note
@@ -77,9 +78,10 @@ struct ExplanationTextTests {
         var problem = ProblemDocument(
             .noPlacement, cause: "No server can take virtual machine web01. Server alpha is in maintenance.", remedy: "End it.")
         let refusal = RefusalDocument(type: "in-maintenance", message: "alpha is in maintenance.")
+        (problem.code, problem.arguments) = (Message.noServerFits.code, ["vm": "web01", "operation": "start"])
         problem.servers = [ServerExplanationDocument(server: "alpha", score: nil, shares: nil, refusal: refusal)]
         let found = ExplanationText.refusalLines(of: problem)
-        problem.detail = "Virtual machine web01 cannot migrate to alpha, which is in maintenance. Choose another: `ovm vm ls`."
+        problem.code = Message.targetRefuses.code
 
         #expect(found == ["No server can take virtual machine web01.", "  alpha is in maintenance.", "End it."])
         #expect(ExplanationText.refusalLines(of: problem) == nil)

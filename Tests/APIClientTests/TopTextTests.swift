@@ -104,17 +104,14 @@ struct TopTextTests {
         #expect(NearestName.find("web1", among: endless.prefix(10_000)) == nil)
     }
 
-    @Test(
-        "a remedy with a request of the API names the matching command instead, in any sentence",
-        arguments: [
-            ("Did you mean web01? For a list, use GET /v1/vms.", "Did you mean web01? For a list, use `ovm vm ls`."),
-            ("GET /v1/vms/web.01/tags shows them, or GET /v1/tasks.", "`ovm vm tag ls web.01` shows them, or `ovm task ls`."),
-            ("For a list, use GET /v1/strangers.", "For a list, use GET /v1/strangers."),
-            ("Look elsewhere.", "Look elsewhere."),
-        ])
-    func speaksAsCommandLine(remedy: String, expected: String) {
-        let error = ClientError.problem(ProblemDocument(.notFound, cause: "There is none.", remedy: remedy))
+    @Test("the command line shows the remedy with its commands, and calls a volume a disk")
+    func speaksAsCommandLine() {
+        var problem = ProblemDocument(.notFound, cause: "", remedy: nil)
+        problem.describe(UnknownName(noun: "volume", quotedName: "\"dta\"", nearest: "data"), list: .volumes)
+        let plain = ProblemDocument(.notFound, cause: "There is none.", remedy: "Look elsewhere.")
 
-        #expect(error.message == "There is none. " + expected)
+        #expect(problem.remedy?.text == "Did you mean \"data\"? For a list, use GET /v1/volumes.")
+        #expect(ClientError.problem(problem).message == "There is no disk \"dta\". Did you mean \"data\"? For a list, use `ovm disk ls`.")
+        #expect(ClientError.problem(plain).message == "There is none. Look elsewhere.")
     }
 }

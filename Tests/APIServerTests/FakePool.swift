@@ -43,13 +43,13 @@ actor FakePool: PoolGateway {
     func read<Value: Sendable>(
         _ consistency: ReadConsistency, _ body: @escaping @Sendable (PoolState, AnswerContext) -> Value
     ) async -> GatewayRead<Value> {
-        if let readRefusal { return .refused(cause: readRefusal, context()) }
+        if let readRefusal { return .refused(cause: .foreign(readRefusal), context()) }
         if consistency == .linearizable {
             linearizableReads += 1
-            if let linearizableRefusal { return .refused(cause: linearizableRefusal, context()) }
+            if let linearizableRefusal { return .refused(cause: .foreign(linearizableRefusal), context()) }
             if isMasterSilent {
                 await hang()
-                return .refused(cause: "the client has disconnected", context())
+                return .refused(cause: .clientDisconnected, context())
             }
         }
         var context = context()

@@ -95,7 +95,7 @@ struct ReadingRouteTests {
         let scene = try await Scene()
         let blockedReason = "A service is on. Run `systemctl mask xendomains`."
         await scene.gateway.apply(
-            .sessionBlocked(server: ServerID(2), session: SessionNumber(1), blockedReason: blockedReason), .server(ServerID(2)))
+            .sessionBlocked(server: ServerID(2), session: SessionNumber(1), blockedReason: .foreign(blockedReason)), .server(ServerID(2)))
 
         let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)

@@ -190,5 +190,5 @@ struct AgentScene {
     }
 
     func machine(_ id: VirtualMachineID) throws -> VirtualMachine { try #require(core.state.machines[id]) }
-    var halts: [String] { effects.compactMap { if case .halt(let sentence) = $0 { sentence } else { nil } } }
+    var halts: [Message] { effects.compactMap { if case .halt(let message) = $0 { message } else { nil } } }
 }

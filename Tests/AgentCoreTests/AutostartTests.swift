@@ -162,6 +162,6 @@ struct AutostartTests {
         try #require(attempts.count == 3, "\(attempts)")
         #expect((30...33).contains(attempts[1] - attempts[0]) && (300...303).contains(attempts[2] - attempts[1]), "\(attempts)")
         let machine = try #require(scene.core.state.machinesInOrder.first)
-        #expect(machine.status == .error && machine.cause.contains("There is no such kernel."))
+        #expect(machine.status == .error && machine.cause.includes(.foreign("There is no such kernel.")))
     }
 }

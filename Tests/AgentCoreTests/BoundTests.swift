@@ -6,7 +6,7 @@ import Testing
 
 @Suite("An agent limits the size and the time of its proposals")
 struct BoundTests {
-    private func warnings(_ scene: AgentScene) -> [String] {
+    private func warnings(_ scene: AgentScene) -> [Message] {
         scene.effects.compactMap { if case .notice(.warning, let sentence) = $0 { sentence } else { nil } }
     }
 
@@ -26,7 +26,7 @@ struct BoundTests {
 
         guard case .refused(let refusal) = outcome else { return #expect(Bool(false), "\(outcome)") }
         #expect(refusal.type == .invalidValue)
-        #expect(refusal.message.contains("the limit is 512 KiB. Shorten the configuration."))
+        #expect(refusal.message.includes(.shortenConfiguration) && refusal.message.includes(.sizeAndLimit(limit: 512)))
         #expect(scene.disk.entries.count == before)
     }
 
@@ -51,7 +51,7 @@ struct BoundTests {
         scene.step(.received(.forward(entry), from: ServerID(2)))
 
         #expect(scene.disk.entries.count == before)
-        #expect(warnings(scene).contains { $0.contains("too large") })
+        #expect(warnings(scene).contains { $0.includes(.forwardedRequestTooLarge) })
     }
 
     @Test("facts that are too large are not proposed, and the agent logs that once")
@@ -69,7 +69,7 @@ struct BoundTests {
         scene.elapse(.seconds(3))
 
         #expect(scene.disk.entries.count == before)
-        let said = scene.effects.filter { if case .notice(.error, let text) = $0 { text.contains("too large") } else { false } }
+        let said = scene.effects.filter { if case .notice(.error, let text) = $0 { text.includes(.reportTooLarge) } else { false } }
         #expect(said.count == 1)
     }
 
@@ -98,6 +98,6 @@ struct BoundTests {
         #expect(afterTooFar == PoolTime(milliseconds: 1_000))
         #expect(newest() == PoolTime(milliseconds: 31_000))
         #expect(scene.core.state.poolTime == PoolTime(milliseconds: 31_000))
-        #expect(warnings(scene).count { $0.contains("clock of server 2 is 30 s ahead") } == 1)
+        #expect(warnings(scene).count { $0.includes(.peerClockAhead(server: 2, seconds: 30)) } == 1)
     }
 }

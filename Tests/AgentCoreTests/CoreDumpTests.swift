@@ -34,11 +34,10 @@ struct CoreDumpTests {
         try scene.finish("destroy") { $0.domains = [] }
 
         #expect(during.placement?.end == MachineEnd(reason: .crashed, isTooSoon: false))
-        #expect(during.status == .rebooting && during.cause.contains("Server alpha is dumping the guest's memory"))
+        #expect(during.status == .rebooting && during.cause.includes(.dumpingGuest(server: "alpha")))
         #expect(dumped.placement?.end?.dump == .made(path: "/dump/web01.core"))
-        #expect(
-            try scene.machine(machine).cause.contains("The guest crashed. The guest's memory was dumped to /dump/web01.core on its server.")
-        )
+        let cause = try scene.machine(machine).cause
+        #expect(cause.includes(.guestCrashed) && cause.includes(.guestMemoryDumped(path: "/dump/web01.core")))
         try scene.finish("create") { _ in }
     }
 
@@ -51,9 +50,9 @@ struct CoreDumpTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .error && found.placement == nil)
-        #expect(found.cause == "The guest crashed. The guest's memory could not be dumped. The disk is full.")
+        #expect(found.cause == .sequence([.guestCrashed, .guestMemoryNotDumped(cause: Message.foreign("The disk is full."))]))
         let events = scene.core.state.events.events
-        #expect(events.contains { $0.kind == "vm-core-dump-failed" && $0.text.contains("The disk is full.") })
+        #expect(events.contains { $0.kind == "vm-core-dump-failed" && $0.message.includes(.foreign("The disk is full.")) })
         #expect(scene.takeOperations().isEmpty)
     }
 
@@ -71,7 +70,7 @@ struct CoreDumpTests {
         scene.answerListings()
 
         #expect(before.isEmpty)
-        #expect(try scene.machine(machine).cause.contains("The dump exceeded the time limit of 70 s."))
+        #expect(try scene.machine(machine).cause.includes(.dumpTimedOut(seconds: 70)))
         #expect(scene.core.state.events.events.filter { $0.kind.hasPrefix("vm-core-dump") }.count == 1)
     }
 

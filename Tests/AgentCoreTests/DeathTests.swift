@@ -36,7 +36,7 @@ struct DeathTests {
         try #require(scene.core.state.servers[alpha]?.death != nil)
     }
 
-    private static func notices(_ level: NoticeLevel, _ scene: AgentScene) -> [String] {
+    private static func notices(_ level: NoticeLevel, _ scene: AgentScene) -> [Message] {
         scene.effects.compactMap { if case .notice(level, let sentence) = $0 { sentence } else { nil } }
     }
 
@@ -142,7 +142,7 @@ struct DeathTests {
 
         #expect(operations.map(\.operation) == [.destroy(domain: 1)])
         #expect(!wasHalted && next.core.isHalted)
-        #expect(next.halts.first?.contains("was removed from the pool") == true)
+        #expect(next.halts.first?.includes(.thisServerRemoved) == true)
     }
 
     @Test("a server that hears of its removal destroys the pool's domains, and only then retires its data directory")

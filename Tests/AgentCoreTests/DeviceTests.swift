@@ -62,7 +62,7 @@ struct DeviceTests {
         }
         pool.scene.elapse(.seconds(20))
 
-        #expect(pool.state?.state == .failed && pool.state?.cause == "The disk is not there.")
+        #expect(pool.state?.state == .failed && pool.state?.cause == .foreign("The disk is not there."))
         #expect(pool.text == "name='web01'" && pool.scene.takeOperations().map(\.operation) == [])
         #expect(try pool.scene.machine(pool.machine).status == .running)
     }
@@ -89,11 +89,13 @@ struct DeviceTests {
         var pool = try Running()
 
         pool.scene.domains = [pool.scene.domain(pool.machine, .paused)]
-        for operation in pool.scene.takeOperations() { pool.scene.step(.operationEnded(operation.id, .failed(cause: "It does not run."))) }
+        for operation in pool.scene.takeOperations() {
+            pool.scene.step(.operationEnded(operation.id, .failed(cause: "It does not run.")))
+        }
         pool.scene.elapse(.seconds(5))
 
         #expect(try pool.scene.machine(pool.machine).status == .paused)
-        #expect(pool.state?.state == .failed && pool.state?.cause == "It does not run." && pool.text == "name='web01'")
+        #expect(pool.state?.state == .failed && pool.state?.cause == .foreign("It does not run.") && pool.text == "name='web01'")
     }
 
     @Test("during a change, the task shows what its server is doing")

@@ -26,8 +26,7 @@ struct HardwareTests {
 
         #expect(copy.core.isHalted)
         #expect(copy.effects.count == 1 && began == 1)
-        #expect(copy.halts.first?.contains("runs from a copy of the system disk") == true)
-        #expect(copy.halts.first?.contains("join it again") == true)
+        #expect(copy.halts.first?.includes(.hardwareChanged) == true)
         #expect(copy.disk.hardState == disk.hardState && copy.disk.entries == disk.entries)
     }
 
@@ -53,6 +52,6 @@ struct HardwareTests {
         scene.elapse(.seconds(2))
 
         #expect(scene.halts.count == 1)
-        #expect(scene.halts.first?.contains("runs from a copy of the system disk") == true)
+        #expect(scene.halts.first?.includes(.hardwareChanged) == true)
     }
 }

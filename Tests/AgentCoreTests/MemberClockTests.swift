@@ -114,13 +114,11 @@ struct MemberClockTests {
             if case .command(let proposed) = entry.content, proposed.command == command { proposed.proposedAt } else { nil }
         }
         #expect(times.count == 3 && times.allSatisfy { $0 < PoolTime(milliseconds: -90_000) }, "\(times)")
-        let warnings = scene.effects.compactMap { effect -> String? in
-            guard case .notice(.warning, let sentence) = effect, sentence.hasPrefix("The clock of this server") else { return nil }
-            return sentence
+        let warnings = scene.effects.compactMap { effect -> Message? in
+            if case .notice(.warning, let message) = effect, message.includes(.ownClockDiffers) { message } else { nil }
         }
         #expect(warnings.count == 1)
-        #expect(warnings.first?.contains("s ahead of the clocks of the other voting servers") == true)
-        #expect(warnings.first?.contains("NTP") == true)
+        #expect(warnings.first?["ahead"] == .flag)
     }
 
     @Test("an agent reports its clock when a connection opens, and a voter reports it to the other voters every 10 s")

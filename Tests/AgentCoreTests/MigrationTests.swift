@@ -240,7 +240,7 @@ struct MigrationTests {
         scene.elapse(.seconds(600))
         #expect(scene.effects.contains { if case .cancel(operation) = $0 { true } else { false } })
         #expect(scene.core.state.tasks[task]?.state == .failed)
-        #expect(scene.core.state.tasks[task]?.cause.contains("has not answered for") == true)
+        #expect(scene.core.state.tasks[task]?.cause.includes(.targetHypervisorSilent) == true)
     }
 
     @Test("an agent that is stopped after a handover first lets the received guest run")
@@ -272,7 +272,7 @@ struct MigrationTests {
             scene.answerListings()
             let cause = try #require(scene.core.state.tasks[task]?.cause)
             #expect(scene.core.state.tasks[task]?.state == .failed)
-            #expect(cause == (result == .done ? "After the transfer, the domain was missing on the target server." : "There is no memory."))
+            #expect(cause == (result == .done ? .targetDomainMissing : .foreign("There is no memory.")))
         }
     }
 }

@@ -63,8 +63,7 @@ struct NewerEntryTests {
         #expect(asked == [ServerID(2), ServerID(3)])
         #expect(byOne == [])
         #expect(scene.halts.count == 1)
-        let advice = "It is new. Install the newest agent version on this server, then start the agent again."
-        #expect(scene.halts.first?.hasSuffix(advice) == true)
+        #expect(scene.halts.first?.includes(.agentTooOld(cause: "It is new.")) == true)
     }
 
     @Test("is ignored if it comes from a server that does not lead, or if this agent has not asked for it")

@@ -110,7 +110,7 @@ struct OperationTests {
 
         let found = try next.machine(machine)
         // If the agent is killed during the new start, that start is repeated under another epoch.
-        #expect(found.status == .running && found.epoch > epoch, "it is \(found.status): \(found.cause)")
+        #expect(found.status == .running && found.epoch > epoch, "it is \(found.status): \(found.cause.description)")
         #expect(next.domains.map(\.ownership?.epoch) == [found.epoch])
     }
 
@@ -139,8 +139,8 @@ struct OperationTests {
         settle(&scene)
 
         let found = try scene.machine(machine)
-        #expect(found.status == (seconds < 10 ? .error : .running), "\(found.cause)")
-        #expect(found.cause.contains("to avoid a restart loop") == (seconds < 10))
+        #expect(found.status == (seconds < 10 ? .error : .running), "\(found.cause.description)")
+        #expect(found.cause.includes(.restartLoopAvoided) == (seconds < 10))
     }
 
     @Test("a guest that ends just after a restart of the agent is restarted, because it has not just booted")
@@ -159,7 +159,7 @@ struct OperationTests {
         settle(&next)
 
         let found = try next.machine(machine)
-        #expect(found.status == .running, "\(found.cause)")
+        #expect(found.status == .running, "\(found.cause.description)")
     }
 
     @Test("an early end is no error if no restart was wanted", arguments: [DomainEnd.powerOff, .reboot])
@@ -172,7 +172,7 @@ struct OperationTests {
         settle(&scene)
 
         let found = try scene.machine(machine)
-        #expect(found.status == .poweredOff && !found.cause.contains("restart loop"), "\(found.cause)")
+        #expect(found.status == .poweredOff && !found.cause.includes(.restartLoopAvoided))
     }
 
     @Test("a stop just after the start is no restart loop")
@@ -202,7 +202,7 @@ struct OperationTests {
         #expect(found.requirements.memory == Mebibytes(512))
         let task = try #require(scene.core.state.tasksInOrder.first { $0.kind == .resize })
         #expect(task.state == .failed)
-        #expect(task.cause == "It does not run.")
+        #expect(task.cause == .foreign("It does not run."))
     }
 
     @Test("a resize that a pause has replaced is completed when the machine runs again", arguments: [true, false])
@@ -254,7 +254,7 @@ struct OperationTests {
         scene.elapse(.seconds(1))
 
         #expect(pause == [.pause(domain: scene.domains[0].domain)])
-        #expect(task.state == .running && task.cause.contains("30 s, the hypervisor still has not answered the request to pause"))
+        #expect(task.state == .running && task.cause.includes(.hypervisorSilent(seconds: 30, operation: DomainOperationKind.pause)))
         #expect(scene.takeOperations().map(\.operation) == [.destroy(domain: scene.domains[0].domain)])
     }
 
@@ -271,7 +271,7 @@ struct OperationTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .poweredOff && found.placement == nil)
-        #expect(found.cause == "The start was cancelled.")
+        #expect(found.cause == .startWasCancelled)
     }
 
     @Test("a domain that is preserved after a crash stays until an operator stops the machine")
@@ -294,7 +294,7 @@ struct OperationTests {
         _ = try scene.submit(.stopMachine(machine, force: false))
         settle(&scene)
 
-        #expect(crashed.status == .error && crashed.cause.contains("has frozen the guest and keeps it in memory, because `on_crash`"))
+        #expect(crashed.status == .error && crashed.cause.includes(.guestPreserved(key: "on_crash")))
         #expect(kept == [.ended(.crash)])
         #expect(try scene.machine(machine).status == .poweredOff && scene.domains.isEmpty)
     }

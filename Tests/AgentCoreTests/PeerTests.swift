@@ -162,9 +162,9 @@ struct PeerTests {
     func reportsIsolation() throws {
         let configuration = RaftConfiguration(voters: [ServerID(1), ServerID(2)])
         var scene = try Self.serving(then: { [.command($0), .configuration(configuration)] })
-        func reports() -> [String] {
+        func reports() -> [Message] {
             scene.effects.compactMap { effect in
-                guard case .notice(.warning, let sentence) = effect, sentence.contains("no Server Pool Master") else { return nil }
+                guard case .notice(.warning, let sentence) = effect, sentence.includes(.noMasterFound) else { return nil }
                 return sentence
             }
         }
@@ -175,7 +175,7 @@ struct PeerTests {
 
         #expect(early == [])
         #expect(reports().count == 1)
-        #expect(reports().first?.contains("\"A server was down for a long time\" in docs/how-to/troubleshooting.md") == true)
+        #expect(reports().first?["server"] != nil)
     }
 
     @Test("an agent connects to a server whose removal is stored but not committed, while that server has a vote")

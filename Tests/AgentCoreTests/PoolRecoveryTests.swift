@@ -55,7 +55,7 @@ struct PoolRecoveryTests {
         #expect(after.core.mastershipStatus.isMaster)
         #expect(after.core.raft.configuration.voters == [ServerID(1)])
         #expect(after.core.state.accounts.values.contains { $0.name == "anna" })
-        #expect(event?.text.contains("no longer in the pool: server2, server3") == true && event?.reason == "fire")
+        #expect(event?.message.includes(.poolWasRecovered(lost: ["server2", "server3"])) == true && event?.reason == "fire")
     }
 
     @Test("a server that needs no other one, or that the pool does not know, is refused")

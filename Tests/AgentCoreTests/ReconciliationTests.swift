@@ -125,7 +125,7 @@ struct ReconciliationTests {
 
         let failed = try scene.machine(machine)
         #expect(failed.status == .error)
-        #expect(failed.cause.contains("no such kernel"))
+        #expect(failed.cause.description.contains("no such kernel"))
         #expect(failed.placement == nil)
         #expect(scene.takeOperations().isEmpty)
     }
@@ -161,7 +161,7 @@ struct ReconciliationTests {
         #expect(destruction.operation == .destroy(domain: 1) && again.operation == .destroy(domain: 1))
         #expect(meanwhile.placement != nil)
         let failed = try scene.machine(machine)
-        #expect(failed.status == .error && failed.cause.contains("no CPU is left") && failed.placement == nil, "\(failed.cause)")
+        #expect(failed.status == .error && failed.cause.description.contains("no CPU is left") && failed.placement == nil)
         #expect(scene.takeOperations().isEmpty)
     }
 
@@ -197,8 +197,7 @@ struct ReconciliationTests {
 
         let ended = try next.machine(machine)
         #expect(ended.status == .poweredOff)
-        #expect(
-            ended.cause.contains("An attempt to start the guest failed, because the server's agent exited or lost contact with the pool."))
+        #expect(ended.cause.includes(.startWasInterrupted))
         #expect(ended.placement == nil)
     }
 
@@ -240,7 +239,7 @@ struct ReconciliationTests {
 
         let ended = try scene.machine(machine)
         #expect(ended.status == .poweredOff)
-        #expect(ended.cause == "The guest powered itself off.")
+        #expect(ended.cause == .guestPoweredOff)
     }
 
     @Test("a machine whose domain vanishes shows Error, and is not started again")
@@ -298,7 +297,7 @@ struct ReconciliationTests {
 
         #expect(scene.takeOperations().isEmpty)
         let now = try scene.machine(machine)
-        #expect(now.status == .running && now.intent == .running && now.cause.contains("xenstored did not answer."))
+        #expect(now.status == .running && now.intent == .running && now.cause.includes(.foreign("xenstored did not answer.")))
         #expect(scene.core.state.tasksInOrder.first?.state == .failed)
     }
 

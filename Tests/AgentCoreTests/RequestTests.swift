@@ -18,7 +18,7 @@ struct RequestTests {
         }
 
         let answers = scene.effects.compactMap { if case .answerWrite(_, let answer) = $0 { answer } else { nil } }
-        #expect(answers == [.notTaken(cause: "the agent could not find a Server Pool Master in time")])
+        #expect(answers == [.notTaken(cause: .masterNotFoundInTime)])
     }
 
     @Test("a refused command is answered with the cause, and with what to do")
@@ -28,7 +28,7 @@ struct RequestTests {
         guard case .refused(let refusal) = try scene.submit(.startMachine(VirtualMachineID(9))) else { return #expect(Bool(false)) }
 
         #expect(refusal.type == .machineNotFound)
-        #expect(refusal.message.contains("lists the virtual machines"))
+        #expect(refusal.message.includes(.machineIsGone))
     }
 
     @Test("a waiting write that the pool has as answered gets an unknown outcome, and the next write is carried out")

@@ -24,11 +24,11 @@ struct RestorerTests {
         scene.elapse(.seconds(1))
 
         #expect(errors.count == 1)
-        #expect(errors.first?.contains("Run `systemctl mask xendomains` on server ") == true)
+        #expect(errors.first?.includes(.restorerEnabled(command: "systemctl mask xendomains")) == true)
         #expect(blocked.blockedReason == errors.first)
         #expect(blocked.session == SessionNumber(1) && !blocked.isSessionOpen)
         guard case .notTaken(let cause)? = answers.first else { throw AgentScene.NoAnswer() }
-        #expect(cause.contains("systemctl mask xendomains"))
+        #expect(cause.includes(.restorerEnabled(command: "systemctl mask xendomains")))
         #expect(scene.core.state.servers[ServerID(1)]?.session == SessionNumber(2))
         #expect(scene.core.state.servers[ServerID(1)]?.blockedReason == nil)
     }

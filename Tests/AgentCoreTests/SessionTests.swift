@@ -6,7 +6,7 @@ import Testing
 
 @Suite("An agent's session (fencing: sessions)")
 struct SessionTests {
-    private static func errors(_ scene: AgentScene) -> [String] {
+    private static func errors(_ scene: AgentScene) -> [Message] {
         scene.effects.compactMap { if case .notice(.error, let sentence) = $0 { sentence } else { nil } }
     }
 
@@ -24,7 +24,7 @@ struct SessionTests {
         #expect(next.core.state.servers[ServerID(1)]?.session == SessionNumber(1))
         #expect(try next.machine(machine).placement?.server == ServerID(1))
         #expect(Self.errors(next).count == 1)
-        #expect(Self.errors(next).first?.contains("rebooted") == true)
+        #expect(Self.errors(next).first?.includes(.domainStartedAtBoot) == true)
         #expect(next.takeOperations().isEmpty)
         next.domains = []
         next.elapse(.seconds(2))
@@ -77,8 +77,7 @@ struct SessionTests {
 
         #expect(scene.core.isHalted)
         #expect(scene.halts.count == 1)
-        #expect(scene.halts.first?.contains("This agent is stopping, because another agent has connected to the pool") == true)
-        #expect(scene.halts.first?.contains("Switch the copy off") == true)
+        #expect(scene.halts.first?.includes(.otherAgentHasSameName) == true)
         #expect(scene.takeOperations().isEmpty)
         #expect(scene.core.state.servers[ServerID(1)]?.session == SessionNumber(2))
     }

@@ -20,9 +20,9 @@ struct SlowDiskTests {
         }
     }
 
-    private static func warnings(_ scene: AgentScene) -> [String] {
+    private static func warnings(_ scene: AgentScene) -> [Message] {
         scene.effects.compactMap { effect in
-            guard case .notice(.warning, let sentence) = effect, sentence.contains("disk of this server takes") else { return nil }
+            guard case .notice(.warning, let sentence) = effect, sentence.includes(.diskIsSlow) else { return nil }
             return sentence
         }
     }
@@ -39,7 +39,7 @@ struct SlowDiskTests {
 
         #expect(whenFast.0 == [] && whenFast.1 == nil)
         #expect(Self.warnings(scene).count == 1)
-        #expect(Self.warnings(scene).first?.contains("more than 125 ms") == true)
+        #expect(Self.warnings(scene).first?.includes(.diskIsSlow(milliseconds: 125)) == true)
         #expect((whenSlow ?? .zero) > .milliseconds(250) && (whenSlow ?? .zero) <= .milliseconds(600))
         #expect(scene.core.state.servers[ServerID(1)]?.facts == AgentScene.facts)
     }

@@ -66,7 +66,7 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .running && found.savedState == nil && scene.takeOperations().isEmpty)
-        #expect(scene.core.state.tasks[task]?.state == .failed && scene.core.state.tasks[task]?.cause == "The disk is full.")
+        #expect(scene.core.state.tasks[task]?.state == .failed && scene.core.state.tasks[task]?.cause == .foreign("The disk is full."))
     }
 
     @Test("a guest that was suspended when it was asked to shut down is asked again when it runs")
@@ -93,7 +93,7 @@ struct SuspendTests {
         #expect(found.status == .error)
         #expect(
             found.cause
-                == "A suspend or a migration did not finish, and left the guest frozen. It does not.")
+                == .guestLeftFrozen(cause: Message.foreign("It does not.")))
     }
 
     @Test("the next run of the agent repeats a suspend that was interrupted, and completes it")
@@ -146,7 +146,7 @@ struct SuspendTests {
 
         let found = try scene.machine(machine)
         #expect(found.status == .poweredOff && found.savedState == nil && scene.takeOperations().isEmpty)
-        #expect(found.cause.contains(failure ?? "Its saved memory was deleted"))
+        #expect(found.cause.includes(failure.map(Message.foreign) ?? .savedStateWasDeleted))
     }
 
     @Test("a paused guest is not suspended")

@@ -139,6 +139,6 @@ struct UnmanagedDomainTests {
         let abandoned = try scene.machine(machine)
         #expect(abandoned.placement == nil)
         #expect(abandoned.status == .error)
-        #expect(abandoned.cause.contains("did not start the machine") && abandoned.cause.contains("domain 7"))
+        #expect(abandoned.cause.includes(.notStartedBesideInstance) && abandoned.cause.includes(.instanceOutside(domain: 7)))
     }
 }

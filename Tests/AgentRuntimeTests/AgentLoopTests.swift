@@ -69,10 +69,10 @@ struct AgentLoopTests {
         storage.letGo()
 
         await #expect(throws: AgentHalt(message: failure.message)) { try await running.value }
-        #expect(try await answer == .unknown(cause: "this server's agent is stopping"))
+        #expect(try await answer == .unknown(cause: .agentIsStopping))
         let stored = storage.sequences
         scene.loop.submit(.timePassed)
-        #expect(try await scene.write() == .notTaken(cause: "this server's agent is stopping"))
+        #expect(try await scene.write() == .notTaken(cause: .agentIsStopping))
         #expect(storage.sequences == stored)
     }
 
@@ -110,11 +110,11 @@ struct AgentLoopTests {
         scene.loop.stop()
         try await running.value
 
-        #expect(try await written == .unknown(cause: "this server's agent is stopping"))
-        #expect(await read == "refused: this server's agent is stopping")
+        #expect(try await written == .unknown(cause: .agentIsStopping))
+        #expect(await read == "refused: agent-is-stopping")
         await watching.value
         #expect(scene.peers.asked.first == "peers" && scene.peers.asked.last == "goodbye")
-        #expect(await scene.read() == "refused: this server's agent is stopping")
-        #expect(try await scene.write() == .notTaken(cause: "this server's agent is stopping"))
+        #expect(await scene.read() == "refused: agent-is-stopping")
+        #expect(try await scene.write() == .notTaken(cause: .agentIsStopping))
     }
 }

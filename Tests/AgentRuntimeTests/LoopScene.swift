@@ -74,7 +74,7 @@ struct LoopScene {
     func read() async -> String {
         switch await loop.read(.linearizable, { state, _ in state.machines.values.map(\.name.text).joined() }) {
         case .value(let names, _): names
-        case .refused(let cause, _): "refused: " + cause
+        case .refused(let cause, _): "refused: " + cause.code
         }
     }
 

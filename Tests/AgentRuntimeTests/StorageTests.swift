@@ -109,6 +109,6 @@ struct StorageTests {
             .prepare(Self.place), as: Self.attempt, progress: { _ in }, cancellation: cancellation)
 
         guard case .failed(let cause) = result else { return #expect(Bool(false), "\(result)") }
-        #expect(cause.contains("cannot manage storage"))
+        #expect(cause == .serverCannotManageStorage)
     }
 }

@@ -32,7 +32,7 @@ func fuzz(_ name: String, of rooms: [Target.Dependency]) -> Target {
 let package = Package(
     name: "ovm-fuzzing",
     targets: [
-        module("VMConfigFile", layer: "Core"),
+        module("VMConfigFile", layer: "Core", mayImport: ["PoolModel"]),
         fuzz("VMConfigFileFuzz", of: ["VMConfigFile"]),
         fuzz("VMConfigFileGrowthFuzz", of: ["VMConfigFile"]),
         fuzz("EditorFuzz", of: ["VMConfigFile"]),

@@ -185,10 +185,10 @@ struct FilterTests {
                 requirements: PlacementScene.machine(), preferredServers: [], candidates: [lost, bare], overcommitRatio: 4,
                 savedState: image))
 
-        #expect(absent.remedy(for: web).hasPrefix("Try again when server alpha is back."))
-        #expect(full.remedy(for: web).hasPrefix("Stop other virtual machines on server beta, or give web less memory"))
-        #expect(full.remedy(for: web, status: .suspended) == "Stop other virtual machines on server beta.")
-        #expect(unmounted.remedy(for: web).hasPrefix("Mount /OVS on a running server"))
+        #expect(absent.remedy(for: web).includes(.waitForServer(server: "alpha")))
+        #expect(full.remedy(for: web) == .freeMemory(server: "beta", vm: "web"))
+        #expect(full.remedy(for: web, status: .suspended) == .freeMemory(server: "beta", suspended: true, vm: "web"))
+        #expect(unmounted.remedy(for: web).includes(.reachSavedState(root: "/OVS")))
     }
 
     @Test("the advice for a migration is about the requested target, and never about the source")
@@ -202,44 +202,45 @@ struct FilterTests {
         }
         let decision = PlacementDecision(chosen: nil, verdicts: verdicts)
 
-        #expect(decision.remedy(for: web).contains("maintenance off alpha"))
-        #expect(decision.remedy(for: web, source: ServerID(1)).hasPrefix("Start the agent on server beta"))
-        #expect(decision.remedy(for: web, source: ServerID(1), target: ServerID(3)).hasPrefix("Create the bridge xenbr1 on server gamma"))
-        #expect(decision.remedy(for: web, source: ServerID(1), target: ServerID(4)).hasPrefix("Start the agent on server beta"))
+        #expect(decision.remedy(for: web).includes(.endMaintenance(server: "alpha")))
+        #expect(decision.remedy(for: web, source: ServerID(1)).includes(.startAgent(server: "beta")))
+        #expect(
+            decision.remedy(for: web, source: ServerID(1), target: ServerID(3)).includes(.createBridge(bridge: "xenbr1", server: "gamma")))
+        #expect(decision.remedy(for: web, source: ServerID(1), target: ServerID(4)).includes(.startAgent(server: "beta")))
     }
 
     @Test("the advice removes the obstacle that the refusal names")
     func advisesForEachReason() throws {
         let web = try #require(VirtualMachineName("web"))
         let names = try ["alpha", "beta"].map { try #require(ServerName($0)) }
-        func remedy(_ refusals: PlacementRefusal...) -> String {
+        func remedy(_ refusals: PlacementRefusal...) -> Message {
             let verdicts = refusals.enumerated().map {
                 PlacementVerdict(server: ServerID(UInt64($0.offset + 1)), name: names[$0.offset], finding: .refused($0.element))
             }
             return PlacementDecision(chosen: nil, verdicts: verdicts).remedy(for: web)
         }
 
-        #expect(remedy(.bridgeMissing("xenbr1")).hasPrefix("Create the bridge xenbr1 on server alpha"))
-        #expect(remedy(.storageNotSeen(path: "/a")).hasPrefix("Check that the disk's storage is mounted"))
-        #expect(remedy(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).contains("on server beta"))
-        #expect(remedy(.withoutRole, .stopped).hasPrefix("Start the agent on server beta"))
+        #expect(remedy(.bridgeMissing("xenbr1")).includes(.createBridge(bridge: "xenbr1", server: "alpha")))
+        #expect(remedy(.storageNotSeen(path: "/a")).includes(.mountOrImportDisk))
         #expect(
-            remedy(.notPreferred, .lost).hasSuffix(
-                "clear the list of preferred servers, so that the pool may use any server: `ovm vm set web --preferred \"\"`."))
-        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).contains("maintenance off beta"))
-        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).contains("ovm storage add /srv"))
-        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).contains("--preferred SERVER"))
+            remedy(.notEnoughProcessors(needed: 8, free: 2), .notEnoughProcessors(needed: 8, free: 4)).includes(
+                .freeProcessors(server: "beta")))
+        #expect(remedy(.withoutRole, .stopped).includes(.startAgent(server: "beta")))
+        #expect(remedy(.notPreferred, .lost).includes(.alsoClearPreferredServers(vm: "web")))
+        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .inMaintenance).includes(.endMaintenance(server: "beta")))
+        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .notPreferred).includes(.addSharedFolder(folder: "/srv")))
+        #expect(remedy(.diskElsewhere(path: "/srv/a", on: names[1]), .dead).includes(.preferServerWithCopy(vm: "web")))
         let image = SavedStatePlace(server: ServerID(2), name: names[1], root: nil)
-        #expect(remedy(.savedStateNotReached(image), .stopped).hasPrefix("Start the agent on server beta"))
-        #expect(remedy(.runsThere).contains("Add another server to the pool"))
+        #expect(remedy(.savedStateNotReached(image), .stopped).includes(.startAgent(server: "beta")))
+        #expect(remedy(.runsThere).includes(.addServer))
         let otherProcessor = PlacementRefusal.processorDiffers(ProcessorGap(features: ["avx2"], vendor: nil), from: names[1])
-        #expect(remedy(otherProcessor).contains("`ovm vm stop web`") && remedy(otherProcessor).contains("`ovm vm start web`"))
+        #expect(remedy(otherProcessor) == .restartInsteadOfMigration(vm: "web"))
     }
 
     @Test("the reason of a choice is true also if the chosen server has fewer free resources than another")
     func namesReasonOfChoice() throws {
         let names = try ["alpha", "beta"].map { try #require(ServerName($0)) }
-        func reason(_ shares: Int...) -> String {
+        func reason(_ shares: Int...) -> Message {
             let verdicts = shares.enumerated().map { index, share in
                 let score = PlacementScore(memory: share, processors: share, network: share, disk: share, machines: 0)
                 return PlacementVerdict(server: ServerID(UInt64(index + 1)), name: names[index], finding: .score(score))
@@ -247,10 +248,11 @@ struct FilterTests {
             return PlacementDecision(chosen: ServerID(1), verdicts: verdicts).reasonOfChoice
         }
 
-        #expect(reason(620_000) == "No other server is suitable")
-        #expect(reason(620_000, 480_000) == "That server has the most free resources (alpha 62 % free, beta 48 % free)")
-        #expect(reason(620_000, 620_000).hasPrefix("No other suitable server has more free resources"))
-        #expect(reason(480_000, 620_000).hasPrefix("The pool skipped server beta. Either"))
+        #expect(reason(620_000) == .onlySuitableServer)
+        let figures: [Message] = [.freeShare(server: "alpha", percent: 62), .freeShare(server: "beta", percent: 48)]
+        #expect(reason(620_000, 480_000) == .mostFree(figures: figures))
+        #expect(reason(620_000, 620_000).includes(.equallyFree))
+        #expect(reason(480_000, 620_000).includes(.betterServerSkipped(server: "beta")))
     }
 
     @Test("a guest resumes only on CPUs with all features of its former CPUs; unknown features do not matter")
@@ -283,14 +285,14 @@ struct FilterTests {
                 requirements: PlacementScene.machine(), preferredServers: [], candidates: servers, overcommitRatio: 4, savedState: place)
         ).verdicts
 
-        var reasons: [String: String] = [:]
+        var reasons: [String: Message] = [:]
         for verdict in verdicts {
             if case .refused(let refusal) = verdict.finding { reasons[verdict.name.text] = refusal.message }
         }
         #expect(
             reasons == [
-                "gamma": "lacks CPU features that the machine may need (pse)",
-                "delta": "has B CPUs, but the guest has been running on another vendor's CPUs (server alpha)",
+                "gamma": .lacksProcessorFeatures(features: ["pse"], rest: 0),
+                "delta": .hasOtherVendor(vendor: "B", server: "alpha"),
             ])
     }
 
@@ -314,7 +316,7 @@ struct FilterTests {
 
         #expect(Set(refusals.map(\.type)).count == refusals.count)
         #expect(Set(refusals.map(\.message)).count == refusals.count)
-        #expect(refusals.allSatisfy { !$0.message.isEmpty && !$0.message.hasSuffix(".") })
+        #expect(refusals.allSatisfy { !$0.message.isEmpty })
     }
 
     @Test("among 4,000 servers with different disks at one path, only a preferred server can be chosen")

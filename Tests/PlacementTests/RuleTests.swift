@@ -30,11 +30,11 @@ struct RuleTests {
                 candidates: try servers ?? Self.servers(), overcommitRatio: 4, leftOut: without.map { ServerID($0) }, rules: rules))
     }
 
-    private static func refusals(_ decision: PlacementDecision) -> [String: String] {
+    private static func refusals(_ decision: PlacementDecision) -> [String: PlacementRefusal] {
         Dictionary(
             uniqueKeysWithValues: decision.verdicts.compactMap { verdict in
                 guard case .refused(let refusal) = verdict.finding else { return nil }
-                return (verdict.name.text, "\(refusal.type.rawValue): \(refusal.message)")
+                return (verdict.name.text, refusal)
             })
     }
 
@@ -43,11 +43,11 @@ struct RuleTests {
         let decision = try Self.decide([try Self.rule("spread", .antiAffinity, at: [1: ("web01", 1), 2: ("web02", 3)])])
 
         #expect(decision.chosen == ServerID(3))
-        #expect(
-            Self.refusals(decision) == [
-                "alpha": "kept-apart: hosts web01, which must stay apart from this virtual machine (rule \"spread\")",
-                "beta": "kept-apart: hosts web02 and 2 other machines, which must stay apart from this virtual machine (rule \"spread\")",
-            ])
+        let expected: [String: Message] = [
+            "alpha": .hostsOpponent(vm: "web01", others: 0, rule: "spread"), "beta": .hostsOpponent(vm: "web02", others: 2, rule: "spread"),
+        ]
+        #expect(Self.refusals(decision).mapValues(\.message) == expected)
+        #expect(Self.refusals(decision).values.allSatisfy { $0.type.rawValue == "kept-apart" })
     }
 
     @Test("hard affinity accepts only the server of the other members, and names that server")
@@ -55,17 +55,9 @@ struct RuleTests {
         let decision = try Self.decide([try Self.rule("pair", .affinity, at: [2: ("db01", 1)])])
 
         #expect(decision.chosen == ServerID(2))
-        #expect(
-            Self.refusals(decision) == [
-                "alpha":
-                    """
-                kept-together: is not allowed, because the virtual machine must stay together with db01 on server beta (rule "pair")
-                """,
-                "gamma":
-                    """
-                kept-together: is not allowed, because the virtual machine must stay together with db01 on server beta (rule "pair")
-                """,
-            ])
+        let expected = Message.lacksPartner(vm: "db01", others: 0, server: "beta", rule: "pair")
+        #expect(Self.refusals(decision).mapValues(\.message) == ["alpha": expected, "gamma": expected])
+        #expect(Self.refusals(decision).values.allSatisfy { $0.type.rawValue == "kept-together" })
     }
 
     @Test("a rule changes nothing if none of its other members is placed")
@@ -91,7 +83,7 @@ struct RuleTests {
 
         #expect(decision.chosen == nil)
         #expect(
-            Self.refusals(decision).mapValues { String($0.prefix { $0 != ":" }) } == [
+            Self.refusals(decision).mapValues(\.type.rawValue) == [
                 "alpha": "kept-together", "beta": "kept-apart", "gamma": "kept-together",
             ])
     }
@@ -111,8 +103,8 @@ struct RuleTests {
         #expect(decision.verdicts.map { $0.brokenRules.map(\.rule?.text) } == [[], ["pair"], ["pair", "spread"]])
         #expect(
             decision.verdicts.last?.brokenRules.map(\.breach) == [
-                "the soft rule \"pair\". That rule says that this machine should run on the same server as db01, which is on gamma",
-                "the soft rule \"spread\". That rule says that this machine should not share a server with web01",
+                .softRuleKeepsTogether(rule: "pair", vm: "db01", others: 0, server: "gamma"),
+                .softRuleKeepsApart(rule: "spread", vm: "web01", others: 0),
             ])
     }
 
@@ -142,15 +134,14 @@ struct RuleTests {
             })
 
         let verdicts = decision.naming(machines: { _ in false }, rules: { _ in false }).verdicts
-        let texts = verdicts.flatMap { verdict in
-            guard case .refused(let refusal) = verdict.finding else { return [""] }
+        let messages = verdicts.flatMap { verdict -> [Message] in
+            guard case .refused(let refusal) = verdict.finding else { return [.empty] }
             return [refusal.message] + verdict.brokenRules.map(\.breach)
         }
 
-        #expect(texts.allSatisfy { !$0.isEmpty && !$0.contains("secret") })
-        #expect(
-            texts[0].hasSuffix(kind == .affinity ? "an affinity rule" : "an anti-affinity rule"))
-        #expect(texts[2] == "cannot open /a, because another virtual machine uses that disk")
+        #expect(messages.allSatisfy { !$0.isEmpty && !$0.description.contains("secret") })
+        #expect(messages[0] == .isForbiddenByRule(kind: kind))
+        #expect(messages[2] == .diskIsInUse(path: "/a", holder: Message.diskHolder))
         #expect(decision.naming(machines: { _ in true }, rules: { _ in true }) == decision)
     }
 
@@ -170,7 +161,7 @@ struct RuleTests {
         let decision = try Self.decide(rules, without: [2])
 
         #expect(decision.chosen == ServerID(1))
-        #expect(Self.refusals(decision) == ["beta": "left-out: is ignored, as you requested"])
+        #expect(Self.refusals(decision) == ["beta": .leftOut])
     }
 
     @Test("a refusal names the server's state or facts first, then a rule, then missing resources")
@@ -182,6 +173,6 @@ struct RuleTests {
 
         let decision = try Self.decide([try Self.rule("spread", .antiAffinity, at: [1: ("a", 1), 2: ("b", 1)])], among: servers)
 
-        #expect(Self.refusals(decision).mapValues { String($0.prefix { $0 != ":" }) } == ["alpha": "lost", "beta": "kept-apart"])
+        #expect(Self.refusals(decision).mapValues(\.type.rawValue) == ["alpha": "lost", "beta": "kept-apart"])
     }
 }

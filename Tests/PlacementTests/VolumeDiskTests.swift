@@ -33,16 +33,16 @@ struct VolumeDiskTests {
 
     @Test("no server takes a machine whose volume is incomplete, and the remedy names a command")
     func refusesIncompleteVolumes() throws {
-        let remedies: [(VolumeDefect, String)] = [
-            (.unfinished(TaskID(12)), "`ovm task watch 12`."), (.deleting(TaskID(12)), "`ovm disk show data`."),
-            (.failed, "`ovm disk show data` shows the error."),
+        let remedies: [(VolumeDefect, Message)] = [
+            (.unfinished(TaskID(12)), .waitForDisk(task: 12)), (.deleting(TaskID(12)), .replaceDeletedDisk(volume: "data")),
+            (.failed, .replaceFailedDisk(volume: "data")),
         ]
         for (defect, remedy) in remedies {
             let disk = try Self.disk("/OVS/a.img", on: [ServerID(1)], defect)
 
             #expect(try Self.refusals(disk) == [.volumeIncomplete, .volumeIncomplete, .volumeIncomplete])
             let refusal = PlacementRefusal.volumeIncomplete(disk.volume, defect)
-            #expect(refusal.remedy(for: try #require(VirtualMachineName("web")))?.hasSuffix(remedy) == true)
+            #expect(refusal.remedy(for: try #require(VirtualMachineName("web"))) == remedy)
         }
     }
 }

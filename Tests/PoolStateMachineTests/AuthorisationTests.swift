@@ -61,7 +61,7 @@ struct AuthorisationTests {
     private static func words() throws -> [PoolCommand] {
         [
             .recoverPool(without: [PoolScene.two]), .raiseFormat(version: 2), .released(server: PoolScene.two, session: SessionNumber(1)),
-            .sessionBlocked(server: PoolScene.two, session: SessionNumber(1), blockedReason: "It waits."),
+            .sessionBlocked(server: PoolScene.two, session: SessionNumber(1), blockedReason: .foreign("It waits.")),
             .serverFacts(server: PoolScene.two, session: SessionNumber(1), PoolScene.facts()),
             .reachability(server: PoolScene.two, session: SessionNumber(1), isReachable: false),
             .join(JoinRequest(token: TokenID(1), secret: PoolScene.digest(3), server: try PoolScene.newServer(9))),

@@ -68,7 +68,8 @@ struct AuthorityTests {
         let command = PoolCommand.replaceAuthority(Self.next, asOf: scene.state.appliedIndex)
         scene.apply(command, by: .master(PoolScene.one))
 
-        var texts = scene.state.events.events.map(\.text) + ["\(command)", String(reflecting: command), "\(scene.state.authority)"]
+        var texts =
+            scene.state.events.events.map(\.message.description) + ["\(command)", String(reflecting: command), "\(scene.state.authority)"]
         var dumped = ""
         dump(command, to: &dumped)
         dump(scene.state.authority, to: &dumped)

@@ -87,7 +87,7 @@ struct AutostartTests {
 
         guard case .done(.task(let task)) = outcome else { throw SceneError(outcome: outcome) }
         #expect(started.status == .initializing && started.epoch == PlacementEpoch(2) && started.awaitedStart != nil)
-        #expect(scene.state.tasks[task]?.principal == "master 1" && scene.state.tasks[task]?.state == .done)
+        #expect(scene.state.tasks[task]?.principal == .master(PoolScene.one) && scene.state.tasks[task]?.state == .done)
         expectRefused(again, .notAllowed)
         #expect(try Self.machine("web", in: scene).awaitedStart == nil && scene.state.awaitedStarts.isEmpty)
         #expect(scene.state.inconsistency == nil)
@@ -131,7 +131,7 @@ struct AutostartTests {
 
         #expect(planned == .busy && full == .busy)
         expectRefused(third, .noServerFits)
-        #expect(blockedReason == "The pool is starting other virtual machines first, and will start this one afterwards.")
+        #expect(blockedReason == .othersStartFirst)
         #expect(try outlook(ids[2]) == .ready(on: PoolScene.two))
         #expect(scene.state.inconsistency == nil)
     }
@@ -146,17 +146,16 @@ struct AutostartTests {
         for number in 1...3 {
             guard case .done(.task) = scene.apply(.startMachine(id), by: Self.master) else { throw StartRefused() }
             servers.insert(try #require(scene.state.machines[id]?.placement?.server))
-            scene.observe(id, .stopped(.startFailed, cause: "Fault \(number)."))
+            scene.observe(id, .stopped(.startFailed, cause: .foreign("Fault \(number).")))
             statuses.append(try Self.machine("web", in: scene).status)
         }
 
         let machine = try Self.machine("web", in: scene)
         #expect(servers.count == 3 && statuses == [.poweredOff, .poweredOff, .error])
-        #expect(machine.cause.hasPrefix("The automatic start failed 3 times."))
-        #expect(!scene.state.events.events.contains { $0.text.contains("placement rules") })
-        for words in ["Error on alpha: \"Fault", "Error on beta: \"Fault", "Error on gamma: \"Fault", "Fault 1.", "Fault 2.", "Fault 3."] {
-            #expect(machine.cause.contains(words), "\(machine.cause)")
-        }
+        #expect(machine.cause.includes(.automaticStartsFailed(count: 3)))
+        #expect(!scene.state.events.events.contains { $0.message.includes(.fitsRulesBest) })
+        for server in PoolScene.names.prefix(3) { #expect(machine.cause.includes(.errorOnServer(server: server))) }
+        for number in 1...3 { #expect(machine.cause.includes(.foreign("Fault \(number)."))) }
         #expect(scene.state.blockedReason(toStarting: machine) == machine.cause && machine.intent == .running)
         expectRefused(scene.apply(.startMachine(id), by: Self.master), .notAllowed)
         #expect(scene.state.awaitedStarts.isEmpty && scene.state.inconsistency == nil)
@@ -178,7 +177,7 @@ struct AutostartTests {
 
         let machine = try #require(scene.state.machines[id])
         #expect(machine.status == .error && machine.awaitedStart?.failures.count == 3)
-        #expect(machine.cause.contains("Server alpha was powered off or rebooted"))
+        #expect(machine.cause.includes(.serverWasOff(server: "alpha", event: Message.wasPoweredOff)))
     }
 
     @Test("a machine waits while its network storage is not mounted, although the empty folder looks like local storage")
@@ -195,7 +194,7 @@ struct AutostartTests {
         scene.apply(.serverFacts(server: PoolScene.one, session: session, PoolScene.facts()), by: .server(PoolScene.one))
 
         #expect(early == .impossible)
-        #expect(blockedReason?.contains("alpha has not mounted the shared storage /OVS") == true, "\(blockedReason ?? "")")
+        #expect(blockedReason?.includes(.serverRefuses(server: "alpha", reason: Message.lacksMount(path: "/OVS"))) == true)
         expectRefused(refused, .noServerFits)
         #expect(try outlook() == .ready(on: PoolScene.one))
     }
@@ -208,11 +207,8 @@ struct AutostartTests {
 
         let blockedReason = scene.state.blockedReason(toStarting: try #require(scene.state.machines[id]))
 
-        #expect(
-            blockedReason == """
-                The virtual machine needs 7000 MiB of memory, but the largest server has only 2000 MiB for virtual machines. \
-                Make the virtual machine smaller: `ovm vm set large --memory 2000M`.
-                """)
+        #expect(blockedReason?.includes(.tooMuchMemoryForServers(memory: Mebibytes(7_000), capacity: Mebibytes(2_000))) == true)
+        #expect(blockedReason?.includes(.makeSmaller(vm: "large", mebibytes: 2_000)) == true)
     }
 
     @Test("the reason of a machine that waits names missing room, earlier machines or missing servers")
@@ -224,23 +220,20 @@ struct AutostartTests {
         scene.apply(.changeMachine(first, MachineChange(autostart: AutostartChange(order: 1))))
         scene.open(PoolScene.two, boot: 2, facts: PoolScene.facts(total: 4_000))
         scene.reach(PoolScene.three, false)
-        func blockedReason(_ id: VirtualMachineID) throws -> String {
-            scene.state.blockedReason(toStarting: try #require(scene.state.machines[id])) ?? "none"
+        func blockedReason(_ id: VirtualMachineID) throws -> Message {
+            scene.state.blockedReason(toStarting: try #require(scene.state.machines[id])) ?? .empty
         }
 
         let (room, order, servers) = (try blockedReason(large), try blockedReason(last), try blockedReason(first))
         scene.apply(.startMachine(first), by: Self.master)
         let started = try blockedReason(first)
 
-        #expect(room.contains("beta has 2000 MiB of memory free, but the machine needs 7000 MiB"), "\(room)")
-        #expect(room.contains("`ovm vm explain large`"), "\(room)")
-        #expect(order == "This machine is waiting for its turn. The pool is still trying to start the machines with start order 1.")
         #expect(
-            servers == """
-                Server gamma is not connected to the pool yet. The pool waits a short time for missing servers before it starts this \
-                machine.
-                """)
-        #expect(started == "none")
+            room.includes(.serverRefuses(server: "beta", reason: Message.lacksMemory(free: Mebibytes(2_000), needed: Mebibytes(7_000)))))
+        #expect(room.includes(.noServerNow(vm: "large")))
+        #expect(order == .waitingForTurn(order: 1))
+        #expect(servers == .waitingForServers(count: 1, server: "gamma"))
+        #expect(started.isEmpty)
     }
 
     @Test("the settings are checked, an event describes their change, and the same again changes nothing")
@@ -256,11 +249,11 @@ struct AutostartTests {
             expectRefused(change(wrong), .invalidValue)
         }
         #expect(change(AutostartChange(order: 0, delay: .seconds(30))) == .done(.none))
-        let (machine, event) = (try #require(scene.state.machines[id]), scene.state.events.events.last?.text)
+        let (machine, event) = (try #require(scene.state.machines[id]), scene.state.events.events.last?.message)
         #expect(change(AutostartChange(order: 0)) == .done(.none))
 
         #expect(machine.autostart.isOn && machine.autostart.order == 0 && machine.autostart.delay == .seconds(30))
-        #expect(event == "Virtual machine web was changed. It now starts automatically (start order 0, start delay 30 s).")
+        #expect(event == .machineWasChanged(vm: "web", changes: [Message.autostartOn(order: 0, seconds: 30)]))
         #expect(scene.state.machines[id] == machine)
     }
 
@@ -282,7 +275,7 @@ struct AutostartTests {
         var scene = try Self.afterPowerCut("web")
         let id = try Self.machine("web", in: scene).id
         scene.apply(.startMachine(id), by: Self.master)
-        scene.observe(id, .stopped(.startFailed, cause: "It failed."))
+        scene.observe(id, .stopped(.startFailed, cause: .foreign("It failed.")))
 
         let restored = try PoolState(restoring: scene.state.parts)
         func digest(_ change: (inout VirtualMachine) -> Void) throws -> UInt64 {

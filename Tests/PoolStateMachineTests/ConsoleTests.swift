@@ -16,12 +16,9 @@ struct ConsoleTests {
 
         let events = scene.state.events.events.filter { $0.kind == PoolEventKind.machineConsoleOpened.rawValue }
         let name = try #require(scene.state.servers[PoolScene.one]?.name)
-        #expect(
-            events.map(\.text)
-                == ["text console", "display", "console log"].map {
-                    "The \($0) of virtual machine web on server \(name) was opened."
-                })
-        #expect(events.allSatisfy { $0.principal.hasPrefix("operator ") && $0.object == "web" })
+        let expected: [Message] = [ConsoleKind.text, .display, .log].map { .consoleOpened(kind: $0, vm: "web", server: name) }
+        #expect(events.map(\.message) == expected)
+        #expect(events.allSatisfy { $0.principal.kind == .operator && $0.object == "web" })
         #expect(scene.state.machines[id] == before)
     }
 
@@ -42,12 +39,12 @@ struct ConsoleTests {
         var scene = try PoolScene()
         let id = try scene.runMachine("web", on: PoolScene.one)
         let epoch = try #require(scene.state.machines[id]?.epoch)
-        scene.observe(id, .stopped(.crashed, cause: "It crashed."))
+        scene.observe(id, .stopped(.crashed, cause: .foreign("It crashed.")))
 
         #expect(scene.state.machines[id]?.placement == nil)
         #expect(scene.apply(.openConsole(id, epoch: epoch, .log)) == .done(.none))
         expectRefused(scene.apply(.openConsole(id, epoch: epoch, .text)), .machineStateForbids)
-        #expect(scene.state.events.events.last?.text.hasSuffix("was opened.") == true)
+        #expect(scene.state.events.events.last?.message.includes(.consoleOpened) == true)
     }
 
     @Test("a deleted machine is listed with the time of its deletion")

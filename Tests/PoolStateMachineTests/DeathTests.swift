@@ -41,12 +41,12 @@ struct DeathTests {
 
         #expect(outcome == .done(.none))
         #expect(freed.placement == nil && freed.status == .poweredOff)
-        #expect(freed.cause == "Server beta was declared dead while the virtual machine was on that server.")
+        #expect(freed.cause == .serverWasOff(server: "beta", event: Message.wasDeclaredDead))
         #expect(!beta.isSessionOpen && beta.death?.boot == beta.boot)
         #expect(beta.death?.ended == [EndedPlacement(machine: pool.id, epoch: PlacementEpoch(1))])
         let placement = try #require(try pool.machine.placement)
         #expect(placement.server != PoolScene.two && placement.epoch == PlacementEpoch(2))
-        #expect(pool.scene.state.events.events.contains { $0.kind == "server-declared-dead" && $0.principal == "operator root" })
+        #expect(pool.scene.state.events.events.contains { $0.kind == "server-declared-dead" && $0.principal == PoolScene.root })
         #expect(pool.scene.apply(.removeServer(PoolScene.two)) == .done(.none))
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -61,7 +61,7 @@ struct DeathTests {
 
         expectRefused(outcome, .serverAlive)
         guard case .refused(let refusal) = outcome else { return }
-        #expect(refusal.message.contains("ovm server maintenance on beta") && refusal.message.contains("shut the server down"))
+        #expect(refusal.message == .serverWasJustReachable(server: "beta"))
         #expect(pool.scene.state.servers == before)
     }
 
@@ -85,7 +85,8 @@ struct DeathTests {
         pool.scene.apply(
             isReleased
                 ? .released(server: PoolScene.two, session: session)
-                : .sessionBlocked(server: PoolScene.two, session: session, blockedReason: "A service is on."), by: .server(PoolScene.two))
+                : .sessionBlocked(server: PoolScene.two, session: session, blockedReason: .foreign("A service is on.")),
+            by: .server(PoolScene.two))
         if !isReleased {
             expectRefused(try pool.declare(), .serverAlive)
             pool.scene.reach(PoolScene.two, false)
@@ -122,7 +123,7 @@ struct DeathTests {
 
         expectRefused(same, .serverDeclaredDead)
         guard case .refused(let refusal) = same else { return }
-        #expect(refusal.message.hasSuffix("Reboot beta to stop all virtual machines on it."))
+        #expect(refusal.message.includes(.declaredDeadWhileRunning(server: "beta")))
         #expect(shown?.finding == .refused(.dead))
         #expect(other == .done(.none))
         let beta = try pool.beta
@@ -193,7 +194,7 @@ struct DeathTests {
         #expect(suspended.status == .suspended && suspended.savedState?.server == PoolScene.two && suspended.savedState?.root == nil)
         expectRefused(removal, .serverInUse)
         guard case .refused(let refusal) = removal else { return }
-        #expect(refusal.message.contains("`ovm vm stop web --force`"))
+        #expect(refusal.message.includes(.serverHoldsSavedStates(vm: "web")))
         #expect(scene.apply(.removeServer(PoolScene.two)) == .done(.none))
     }
 
@@ -203,7 +204,7 @@ struct DeathTests {
         let discarded = try scene.runMachine("web", on: PoolScene.two)
         scene.apply(.suspendMachine(discarded))
         scene.observe(discarded, .suspended)
-        scene.observe(discarded, .stopped(.requested, cause: "Its memory is in its saved state."))
+        scene.observe(discarded, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
         let task = try scene.stop(discarded, force: true)
         let seen = try scene.createMachine("db")
         scene.see([UnmanagedDomain(machine: seen, domain: 7)], by: PoolScene.two)
@@ -236,8 +237,8 @@ struct DeathTests {
     func isNamed() throws {
         var pool = try Lost()
         let seen = try pool.scene.createMachine("db")
-        let command = "`ovm server declare-dead beta`"
-        func message(_ outcome: CommandOutcome) -> String { if case .refused(let refusal) = outcome { refusal.message } else { "" } }
+        let advice = Message.startAgentOrDeclareDead(server: "beta")
+        func message(_ outcome: CommandOutcome) -> Message { if case .refused(let refusal) = outcome { refusal.message } else { .empty } }
 
         let refusals = [
             pool.scene.apply(.startMachine(pool.id)), pool.scene.apply(.deleteMachine(pool.id)),
@@ -249,10 +250,10 @@ struct DeathTests {
         pool.scene.see([UnmanagedDomain(machine: seen, domain: 7)], by: PoolScene.two)
         pool.scene.reach(PoolScene.two, false)
 
-        for refusal in refusals { #expect(message(refusal).contains(command), "\(refusal)") }
-        #expect(message(pool.scene.apply(.startMachine(seen))).contains(command))
-        #expect(try pool.machine.cause.contains(command))
-        #expect(waiting?.contains(command) == true)
+        for refusal in refusals { #expect(message(refusal).includes(advice), "\(refusal)") }
+        #expect(message(pool.scene.apply(.startMachine(seen))).includes(advice))
+        #expect(try pool.machine.cause.includes(advice))
+        #expect(waiting?.includes(advice) == true)
     }
 
     @Test("a dead server is no chosen voter any more")

@@ -89,7 +89,7 @@ struct DeviceTests {
         let machine = try pool.machine
         #expect(machine.configuration.contains("disk") && machine.deviceChange == nil && machine.task == nil)
         #expect(machine.requirements.diskPaths == ["/OVS/web.img", "/OVS/data.img"] && machine.status == .running)
-        #expect(pool.task(task)?.state == .done && pool.task(task)?.cause == "Disk xvdb was attached.")
+        #expect(pool.task(task)?.state == .done && pool.task(task)?.cause == .deviceAttached(disk: true, device: "xvdb"))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -101,13 +101,13 @@ struct DeviceTests {
             try pool.change(.attachInterface, device: "00:16:3e:00:00:01", interfaces: [Machine.interface(1), Machine.interface(100)]))
         let reserved = pool.rates
 
-        pool.scene.observe(pool.id, .failed(task, cause: "Xen could not attach it."))
+        pool.scene.observe(pool.id, .failed(task, cause: .foreign("Xen could not attach it.")))
 
         let machine = try pool.machine
         #expect(reserved == 101_000 && pool.rates == 1_000)
         #expect(machine.configuration == before.configuration && machine.requirements == before.requirements)
         #expect(machine.deviceChange == nil && machine.task == nil && machine.status == .running)
-        #expect(pool.task(task)?.state == .failed && pool.task(task)?.cause == "Xen could not attach it.")
+        #expect(pool.task(task)?.state == .failed && pool.task(task)?.cause == .foreign("Xen could not attach it."))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -120,7 +120,7 @@ struct DeviceTests {
         pool.scene.observe(pool.id, .deviceChanged(task))
 
         #expect(during == 1_000 && pool.rates == 0)
-        #expect(pool.task(task)?.cause == "Interface 00:16:3e:00:00:01 was detached by force.")
+        #expect(pool.task(task)?.cause == .deviceDetached(device: "00:16:3e:00:00:01", forced: true))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -178,7 +178,7 @@ struct DeviceTests {
         let task = try pool.begin(try pool.attachingDisk())
 
         pool.scene.observe(pool.id, .ended(.poweredOffItself, isTooSoon: false))
-        pool.scene.observe(pool.id, .stopped(.poweredOffItself, cause: "The guest powered itself off."))
+        pool.scene.observe(pool.id, .stopped(.poweredOffItself, cause: .foreign("The guest powered itself off.")))
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.configuration == "name = 'web'" && machine.deviceChange == nil)
@@ -204,14 +204,15 @@ struct DeviceTests {
     @Test(
         "a device that the server has no room for is refused with the reason; existing devices are not checked",
         arguments: [
-            (DeviceChangeKind.attachDisk, "Server alpha cannot use /elsewhere/data.img, because that path is outside"),
-            (.attachInterface, "Server alpha has no bridge xenbr9"), (.attachInterface, "Server alpha has 999000 kb/s free"),
+            (DeviceChangeKind.attachDisk, Message.diskOutsideStorage(path: "/elsewhere/data.img")),
+            (.attachInterface, Message.lacksBridge(bridge: "xenbr9")),
+            (.attachInterface, Message.bridgeTooSlowForInterface(server: "alpha", free: KilobitsPerSecond(999_000), bridge: "xenbr0")),
         ])
-    func refusesWithoutRoom(kind: DeviceChangeKind, reason: String) throws {
+    func refusesWithoutRoom(kind: DeviceChangeKind, reason: Message) throws {
         var pool = try Machine()
         var change = try pool.change(kind, disks: ["/OVS/web.img", "/elsewhere/data.img"])
         if kind == .attachInterface {
-            let new = reason.contains("bridge xenbr9") ? Machine.interface(1, bridge: "xenbr9") : Machine.interface(1_000)
+            let new = reason.includes(.lacksBridge) ? Machine.interface(1, bridge: "xenbr9") : Machine.interface(1_000)
             change = try pool.change(kind, interfaces: [Machine.interface(1), new])
         }
 
@@ -219,8 +220,7 @@ struct DeviceTests {
 
         expectRefused(outcome, .noServerFits)
         guard case .refused(let refusal) = outcome else { return }
-        let isNamed = refusal.message.contains(reason) || reason.hasSuffix("free") && refusal.message.contains("free on bridge xenbr0")
-        #expect(isNamed, "\(refusal.message)")
+        #expect(refusal.message.includes(reason))
         #expect(try pool.machine.deviceChange == nil && pool.machine.task == nil)
     }
 
@@ -249,7 +249,7 @@ struct DeviceTests {
         let task = try hardware.begin(try hardware.change(.insertMedium, device: "hdc", disks: ["/OVS/web.img", "/OVS/cd.iso"]))
         hardware.scene.observe(hardware.id, .deviceChanged(task))
 
-        #expect(hardware.task(task)?.cause == "Drive hdc now holds the new CD.")
+        #expect(hardware.task(task)?.cause == .mediumInserted(device: "hdc"))
         #expect(stopped.scene.apply(.changeDevice(stopped.id, try stopped.change(.ejectMedium))) == .done(.none))
     }
 

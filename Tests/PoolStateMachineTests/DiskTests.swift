@@ -14,8 +14,8 @@ struct DiskTests {
         return id
     }
 
-    private static func message(_ outcome: CommandOutcome) -> String {
-        if case .refused(let refusal) = outcome { refusal.message } else { "" }
+    private static func message(_ outcome: CommandOutcome) -> Message {
+        if case .refused(let refusal) = outcome { refusal.message } else { .empty }
     }
 
     private static func refusals(of machine: VirtualMachineID, in scene: PoolScene) throws -> [PlacementRefusalType?] {
@@ -54,11 +54,11 @@ struct DiskTests {
 
         let refused = scene.apply(.startMachine(copy))
         try scene.stop(one)
-        scene.observe(one, .stopped(.requested, cause: "It was stopped."))
+        scene.observe(one, .stopped(.requested, cause: .foreign("It was stopped.")))
 
         expectRefused(refused, .noServerFits)
-        #expect(Self.message(refused).contains("/OVS/a.img, because virtual machine one uses that disk"))
-        #expect(Self.message(refused).contains("stop one (`ovm vm stop one`)."))
+        #expect(Self.message(refused).includes(.diskIsInUse(path: "/OVS/a.img", holder: Message.diskHolder(vm: "one"))))
+        #expect(Self.message(refused).includes(.detachOrStopHolder(holder: "one")))
         try scene.start(copy)
     }
 
@@ -72,14 +72,14 @@ struct DiskTests {
         scene.apply(.suspendMachine(one))
         let early = scene.apply(.startMachine(copy))
         scene.observe(one, .suspended)
-        scene.observe(one, .stopped(.requested, cause: "Its memory is in its image."))
+        scene.observe(one, .stopped(.requested, cause: .foreign("Its memory is in its image.")))
 
         let late = scene.apply(.startMachine(copy))
         let resumed = scene.apply(.resumeMachine(one))
 
         expectRefused(early, .noServerFits)
         expectRefused(late, .noServerFits)
-        #expect(Self.message(late).contains("the suspended virtual machine one still uses"))
+        #expect(Self.message(late).includes(.diskHolder(suspended: true, vm: "one")))
         guard case .done = resumed else { return #expect(Bool(false), "\(resumed)") }
         #expect(scene.state.inconsistency == nil)
     }
@@ -107,7 +107,7 @@ struct DiskTests {
         let late = try Self.machine("late", free, in: &scene)
 
         expectRefused(refused, .noServerFits)
-        #expect(Self.message(refused).contains("virtual machine one uses"))
+        #expect(Self.message(refused).includes(.diskHolder(vm: "one")))
         guard case .done = begun else { return #expect(Bool(false), "\(begun)") }
         expectRefused(scene.apply(.startMachine(late)), .noServerFits)
         #expect(scene.state.inconsistency == nil)
@@ -139,7 +139,7 @@ struct DiskTests {
         try scene.start(machine)
         scene.observe(machine, .running)
         try scene.stop(machine)
-        scene.observe(machine, .stopped(.requested, cause: "It was stopped."))
+        scene.observe(machine, .stopped(.requested, cause: .foreign("It was stopped.")))
         scene.apply(.changeMachine(machine, MachineChange(preferredServers: [])))
         let anywhere = try Self.refusals(of: machine, in: scene)
         scene.apply(.changeMachine(machine, MachineChange(preferredServers: [.numbered(PoolScene.one), .numbered(PoolScene.three)])))
@@ -151,10 +151,10 @@ struct DiskTests {
         try scene.start(machine)
 
         expectRefused(unknown, .noServerFits)
-        #expect(Self.message(unknown).contains("ovm vm set web --preferred SERVER"))
+        #expect(Self.message(unknown).includes(.tieToServer(vm: "web")))
         #expect(anywhere == [.diskElsewhere, nil, .diskElsewhere])
         expectRefused(several, .noServerFits)
-        #expect(Self.message(several).contains("cannot use /OVS/a.img, because the pool treats it as a local disk of server beta"))
+        #expect(Self.message(several).includes(.diskIsElsewhere(path: "/OVS/a.img", server: "beta")))
         #expect(scene.state.machines[machine]?.placement?.server == PoolScene.three)
         #expect(scene.state.inconsistency == nil)
     }
@@ -193,7 +193,7 @@ struct DiskTests {
             scene.apply(.changeMachine(machine, MachineChange(preferredServers: [])))
             let moved = scene.state.migrationOutlook(of: try #require(scene.state.machines[machine]), to: nil)
             try scene.stop(machine)
-            scene.observe(machine, .stopped(.requested, cause: "It was stopped."))
+            scene.observe(machine, .stopped(.requested, cause: .foreign("It was stopped.")))
 
             #expect(moved?.decision.chosen == PoolScene.two)
             #expect(try Self.refusals(of: machine, in: scene) == [nil, nil, .diskElsewhere, .diskElsewhere])
@@ -217,7 +217,7 @@ struct DiskTests {
 
         let refusal = Self.message(scene.apply(.startMachine(second)))
 
-        #expect(isAllowed ? refusal.isEmpty : refusal.contains("virtual machine first uses"), "\(refusal)")
+        #expect(isAllowed ? refusal.isEmpty : refusal.includes(.diskHolder(vm: "first")))
     }
 
     @Test("a file in a repository is the same on the servers that see its identity, also if it is no volume")

@@ -14,12 +14,12 @@ struct EventTests {
         #expect(event.index == scene.state.appliedIndex)
         #expect(event.ordinal == 0)
         #expect(event.time == scene.state.poolTime)
-        #expect(event.principal == "operator root")
+        #expect(event.principal == PoolScene.root)
         #expect(event.reason == "a new shop")
         #expect(event.objectKind == "vm")
         #expect(event.object == "web")
         #expect(event.kind == "vm-created")
-        #expect(event.text == "Virtual machine web was created.")
+        #expect(event.message == .machineWasCreated(vm: "web"))
     }
 
     @Test("the result of a task names the user who asked for it, although a server reported it")
@@ -33,8 +33,10 @@ struct EventTests {
         scene.observe(machine, .running)
         let resumed = try #require(scene.state.events.events.last)
 
-        #expect(paused.text.contains("is Paused") && paused.principal == "operator root")
-        #expect(resumed.text.contains("is Running") && resumed.principal.hasPrefix("server"), "nobody asked the pool for this")
+        #expect(paused.message.includes(.machineHasStatus(status: MachineStatus.paused)) && paused.principal == PoolScene.root)
+        #expect(
+            resumed.message.includes(.machineHasStatus(status: MachineStatus.running)) && resumed.principal.kind == .server,
+            "nobody asked the pool for this")
     }
 
     @Test("a refused command adds no event")
@@ -102,7 +104,7 @@ struct EventTests {
 
         for number in 0..<3_000 { scene.apply(.maintenance(server: PoolScene.one, isOn: number % 2 == 0), reason: reason) }
 
-        let bytes = scene.state.events.events.reduce(0) { $0 + $1.reason.utf8.count + $1.text.utf8.count }
+        let bytes = scene.state.events.events.reduce(0) { $0 + $1.reason.utf8.count + $1.message.size }
         #expect(bytes <= PoolLimits.eventBytes)
         #expect(scene.state.events.events.count > 1_900)
     }

@@ -75,7 +75,7 @@ struct FoundingTests {
         #expect(outcome == .done(.none))
         #expect(scene.state.activeServers.map(\.isReachable) == [true, false, false])
         #expect(scene.state.machines[machine]?.placement?.server == PoolScene.two)
-        #expect(event?.text.contains("from the data of server alpha. These servers are no longer in the pool: beta, gamma.") == true)
+        #expect(event?.message.includes(.poolWasRecovered(server: "alpha", lost: ["beta", "gamma"])) == true)
         #expect(event?.reason == "fire")
         #expect(scene.apply(.declareDead(server: PoolScene.two, session: SessionNumber(1))) == .done(.none))
         #expect(scene.state.inconsistency == nil)
@@ -95,8 +95,8 @@ struct FoundingTests {
         guard case .refused(let refusal) = removal else { return }
         let shown = try machines.map { try #require(scene.state.machines[$0]) }
         #expect(shown.allSatisfy { $0.status == .unknown })
-        for text in shown.map(\.cause) + [refusal.message] {
-            #expect(!text.contains("systemctl start") && text.contains("join again with an empty data directory"), "\(text)")
+        for message in shown.map(\.cause) + [refusal.message] {
+            #expect(!message.includes(.startAgentOrDeclareDead) && message.includes(.serverLeftOut))
         }
         expectRefused(scene.open(PoolScene.two, boot: 2), .serverStorageChanged)
         #expect(scene.state.inconsistency == nil)

@@ -30,9 +30,7 @@ struct HardwareTests {
 
         guard case .refused(let refusal) = scene.open(PoolScene.one) else { throw SceneError(outcome: .done(.none)) }
 
-        for words in ["alpha", PoolScene.hardware(5).description, "has no UUID", "a copy", "remove", "join it again"] {
-            #expect(refusal.message.contains(words), "\(refusal.message)")
-        }
+        #expect(refusal.message == .hardwareChanged(server: "alpha", hardware: PoolScene.hardware(5)))
     }
 
     @Test("a founder and a joining server that report their hardware are bound from the beginning")

@@ -37,16 +37,18 @@ struct HostAccessTests {
     func refusesSettings() throws {
         var (scene, user) = try users()
 
-        for settings in [["bootloader", "vif 0 (script)"], nil] {
+        let named: [HostSetting] = [.key("bootloader"), .interface("0", parameters: ["script"])]
+        let listed: [Message] = [.hostSettingKey(key: "bootloader"), .hostSettingOfInterface(device: "0", parameters: ["script"])]
+        for settings in [named, nil] {
             let definition = try PoolScene.definition(disks: [], hostSettings: settings)
             let outcome = scene.apply(.createMachine(definition), by: user)
 
             expectRefused(outcome, .administratorNeeded)
             guard case .refused(let refusal) = outcome else { return }
-            #expect(refusal.message.split(separator: ". ").count == 2, "more than a cause and a remedy: \(refusal.message)")
-            #expect(settings == nil || refusal.message.contains(": `bootloader`; `script` for vif 0."), "\(refusal.message)")
+            #expect(
+                refusal.message.includes(settings == nil ? .agentCannotCheckConfiguration : .settingsNeedAdministrator(settings: listed)))
         }
-        let definition = try PoolScene.definition(hostSettings: ["bootloader"])
+        let definition = try PoolScene.definition(hostSettings: [.key("bootloader")])
         #expect(isDone(scene.apply(.createMachine(definition), by: .root(PoolScene.one))))
     }
 
@@ -58,7 +60,9 @@ struct HostAccessTests {
 
         expectRefused(outcome, .administratorNeeded)
         guard case .refused(let refusal) = outcome else { return }
-        #expect(refusal.message.contains("/OVS/running_pool/web/System.img") && refusal.message.contains("ovm pool set --allow-disk-path"))
+        #expect(
+            refusal.message.includes(.pathList(paths: ["/OVS/running_pool/web/System.img"]))
+                && refusal.message.includes(.askAdministratorForDisk))
         #expect(isDone(scene.apply(.createMachine(try PoolScene.definition(disks: [])), by: user)))
     }
 
@@ -69,7 +73,7 @@ struct HostAccessTests {
         scene.apply(.createMachine(try PoolScene.definition(disks: own)))
         let id = VirtualMachineID(1)
         scene.apply(.machine(.numbered(id), .assign(owner: .named("ulla"), group: nil)))
-        func change(to disks: [MachineDisk], settings: [String]? = []) -> CommandOutcome {
+        func change(to disks: [MachineDisk], settings: [HostSetting]? = []) -> CommandOutcome {
             let text = scene.state.machines[id]?.configuration ?? ""
             let change = DeviceChange(
                 DeviceOperation(.attachDisk, device: "xvdc", element: "x"), basis: PoolState.digest(ofConfiguration: text),
@@ -79,7 +83,8 @@ struct HostAccessTests {
 
         expectRefused(change(to: own + [MachineDisk("/dev/sda")]), .administratorNeeded)
         expectRefused(change(to: [own[0], MachineDisk("/dev/sdb")]), .administratorNeeded)
-        expectRefused(change(to: own + [MachineDisk("/OVS/users/a")], settings: ["disk xvdc (script)"]), .administratorNeeded)
+        expectRefused(
+            change(to: own + [MachineDisk("/OVS/users/a")], settings: [.disk("xvdc", parameters: ["script"])]), .administratorNeeded)
         expectRefused(change(to: own, settings: nil), .administratorNeeded)
         #expect(change(to: own + [MachineDisk("/OVS/users/a")]) == .done(.none))
         #expect(change(to: [own[1]]) == .done(.none))
@@ -93,7 +98,7 @@ struct HostAccessTests {
         scene.apply(.createMachine(try PoolScene.definition(disks: own)))
         let id = VirtualMachineID(1)
         scene.apply(.machine(.numbered(id), .assign(owner: .named("ulla"), group: nil)))
-        func change(to disks: [MachineDisk], settings: [String]? = []) throws -> CommandOutcome {
+        func change(to disks: [MachineDisk], settings: [HostSetting]? = []) throws -> CommandOutcome {
             let machine = try #require(scene.state.machines[id])
             let text = ConfigurationChange(
                 basis: PoolState.digest(ofConfigurationOf: machine), configuration: machine.configuration + "#",
@@ -101,7 +106,7 @@ struct HostAccessTests {
             return scene.apply(.changeMachine(id, MachineChange(configuration: text)), by: user)
         }
 
-        expectRefused(try change(to: own, settings: ["bootloader"]), .administratorNeeded)
+        expectRefused(try change(to: own, settings: [.key("bootloader")]), .administratorNeeded)
         expectRefused(try change(to: own, settings: nil), .administratorNeeded)
         expectRefused(try change(to: own + [MachineDisk("/dev/sdb")]), .administratorNeeded)
         #expect(try change(to: own + [MachineDisk("/OVS/users/a")]) == .done(.none))
@@ -110,7 +115,7 @@ struct HostAccessTests {
     @Test("a manager counts as a user, and so does the token of an administrator with a lower scope")
     func countsRoles() throws {
         var (scene, _) = try users()
-        let definition = try PoolScene.definition(disks: [], hostSettings: ["bootloader"])
+        let definition = try PoolScene.definition(disks: [], hostSettings: [.key("bootloader")])
         let manager = try scene.createAccount("mona", .manager).principal
         let (id, administrator) = try scene.createAccount("ada", .administrator)
         let digest = PoolScene.digest(77)
@@ -133,37 +138,39 @@ struct HostAccessTests {
             let outcome = pool.scene.apply(.createMachine(wanted), by: pool.sara)
 
             expectRefused(outcome, .administratorNeeded)
-            if case .refused(let refusal) = outcome { #expect(!refusal.message.contains(name), "\(refusal.message)") }
+            if case .refused(let refusal) = outcome { #expect(!refusal.message.description.contains(name)) }
         }
     }
 
     @Test(
         "only a released path can be withdrawn, so that a wrong path does not look like success",
-        arguments: [("/OVS/usres", "`ovm pool settings`"), ("/OVS/users/anna", "--disallow-disk-path /OVS/users`")])
-    func refusesOtherPath(path: String, advice: String) throws {
+        arguments: [("/OVS/usres", Message.pathIsNotAllowed), ("/OVS/users/anna", Message.pathInsideAllowedFolder(folder: "/OVS/users"))])
+    func refusesOtherPath(path: String, advice: Message) throws {
         var (scene, _) = try users()
 
         let outcome = scene.apply(.changeSettings(PoolSettingsChange(disallowedDiskPaths: [path])))
 
         expectRefused(outcome, .invalidValue)
-        if case .refused(let refusal) = outcome { #expect(refusal.message.contains(advice), "\(refusal.message)") }
+        if case .refused(let refusal) = outcome { #expect(refusal.message.includes(advice)) }
     }
 
     @Test(
         "the refusal of a disk format names the import, because an image without its format would be read as raw",
         arguments: [
-            (["disk xvdb (format)"], true, false), (["disk xvdb (format, backend)"], true, true),
-            (["disk xvdb (script, format)"], true, true), (["kernel", "disk xvdb (format)"], true, true),
-            (["disk xvdb (script)"], false, true), (["disk format (vdev)"], false, true),
+            ([HostSetting.disk("xvdb", parameters: ["format"])], true, false),
+            ([.disk("xvdb", parameters: ["format", "backend"])], true, true),
+            ([.disk("xvdb", parameters: ["script", "format"])], true, true),
+            ([.key("kernel"), .disk("xvdb", parameters: ["format"])], true, true),
+            ([.disk("xvdb", parameters: ["script"])], false, true), ([.disk("format", parameters: ["vdev"])], false, true),
         ])
-    func namesImport(settings: [String], isImported: Bool, isRemoved: Bool) throws {
+    func namesImport(settings: [HostSetting], isImported: Bool, isRemoved: Bool) throws {
         var (scene, user) = try users()
         let definition = try PoolScene.definition(disks: [], hostSettings: settings)
 
         guard case .refused(let refusal) = scene.apply(.createMachine(definition), by: user) else { return #expect(Bool(false)) }
 
-        #expect(refusal.message.contains("`ovm disk import") == isImported, "\(refusal.message)")
-        #expect(refusal.message.contains("Remove the") == isRemoved, "\(refusal.message)")
+        #expect(refusal.message.includes(.convertDisk) == isImported)
+        #expect(refusal.message.includes(isImported ? .convertDisk(otherSettings: true) : .removeHostSettings) == isRemoved)
     }
 
     @Test("the event of a withdrawal says if another released folder keeps the path open")
@@ -173,7 +180,7 @@ struct HostAccessTests {
         scene.apply(.changeSettings(PoolSettingsChange(disallowedDiskPaths: ["/OVS/users/anna"])))
 
         #expect(scene.state.settings.allowedDiskPaths == ["/OVS/users"])
-        #expect(scene.state.events.events.last?.text.contains("Users can still use the folder") == true)
+        #expect(scene.state.events.events.last?.message.includes(.diskPathStillCovered) == true)
     }
 
     @Test("released paths are stored in their shortest spelling, and each change is an event")
@@ -184,8 +191,8 @@ struct HostAccessTests {
         scene.apply(.changeSettings(PoolSettingsChange(disallowedDiskPaths: ["/OVS/users//"])))
 
         #expect(scene.state.settings.allowedDiskPaths == ["/dev/mapper"])
-        let withdrawal = "Accounts with the role `user` or `manager` are no longer allowed to attach disk files from /OVS/users."
-        #expect(scene.state.events.events.last?.text == withdrawal)
+        let withdrawal = Message.diskPathDisallowed(path: "/OVS/users")
+        #expect(scene.state.events.events.last?.message == withdrawal)
     }
 
     @Test(

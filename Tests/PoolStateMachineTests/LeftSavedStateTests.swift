@@ -17,10 +17,10 @@ struct LeftSavedStateTests {
         guard case .done(.task(let task)) = scene.apply(.rebootMachine(machine, force: false)) else { return #expect(Bool(false)) }
         scene.open(PoolScene.two)
         scene.observe(machine, .ended(.rebootedItself, isTooSoon: false))
-        scene.observe(machine, .stopped(.requested, cause: "The virtual machine was stopped for a reboot."))
+        scene.observe(machine, .stopped(.requested, cause: .foreign("The virtual machine was stopped for a reboot.")))
 
         let state = scene.state.machines[machine]
-        #expect(state?.placement != nil, "\(state?.status.rawValue ?? "") \(state?.cause ?? "")")
+        #expect(state?.placement != nil, "\(state?.status.rawValue ?? "") \(state?.cause.description ?? "")")
         #expect(state?.savedState == nil)
         #expect(scene.state.tasks[task]?.state == .running)
     }

@@ -23,7 +23,7 @@ struct LockTests {
                 Issue.record("\(request) was accepted")
                 continue
             }
-            #expect(refusal.type == .machineLocked && refusal.message.hasSuffix("Unlock it first: `ovm vm unlock web`."), "\(refusal)")
+            #expect(refusal.type == .machineLocked && refusal.message.includes(.machineLocked(vm: "web")), "\(refusal)")
         }
         #expect(scene.state.machines[id] == locked)
         let operations = try #require(locked.map { scene.state.allowedOperations(of: $0) })

@@ -5,8 +5,8 @@ import Testing
 
 @Suite("Virtual machines and their volumes")
 struct MachineVolumeTests {
-    private static func message(_ outcome: CommandOutcome) -> String {
-        if case .refused(let refusal) = outcome { refusal.message } else { "" }
+    private static func message(_ outcome: CommandOutcome) -> Message {
+        if case .refused(let refusal) = outcome { refusal.message } else { .empty }
     }
 
     private static func create(_ definition: MachineDefinition, in pool: inout StorageScene) throws -> VirtualMachine {
@@ -74,15 +74,15 @@ struct MachineVolumeTests {
         let task = Self.task(of: machine)
 
         pool.scene.report(task, .done(StorageFindings()))
-        pool.scene.report(task, .failed(cause: "The disk is full. Delete something."))
+        pool.scene.report(task, .failed(cause: .foreign("The disk is full. Delete something.")))
 
-        #expect(try pool.task(task).state == .failed && pool.task(task).cause == "The disk is full. Delete something.")
+        #expect(try pool.task(task).state == .failed && pool.task(task).cause == .foreign("The disk is full. Delete something."))
         #expect(try pool.volume("a").state == .ready)
         guard case .failed(let cause) = try pool.volume("c").state else { return #expect(Bool(false)) }
-        #expect(cause.contains("Task \(task) failed or was cancelled"))
+        #expect(cause.includes(.earlierStepFailed(task: task)))
         let start = pool.scene.apply(.startMachine(machine.id))
         expectRefused(start, .noServerFits)
-        #expect(Self.message(start).contains("cannot use the disk or ISO file \"b\", which is in an error state"))
+        #expect(Self.message(start).includes(.volumeIsDefective(volume: "b", defect: Message.isInErrorState)))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -98,8 +98,8 @@ struct MachineVolumeTests {
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(early, .noServerFits)
-        #expect(Self.message(early).contains("Server alpha cannot use the disk or ISO file \"web\", which is still being created"))
-        #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
+        #expect(Self.message(early).includes(.volumeIsDefective(volume: "web", defect: Message.isUnfinished)))
+        #expect(Self.message(early).includes(.waitForDisk(task: task)))
         try pool.scene.start(machine.id)
     }
 
@@ -116,7 +116,7 @@ struct MachineVolumeTests {
         pool.scene.report(Self.task(of: machine), .done(StorageFindings(size: Mebibytes(1_000))))
 
         #expect(machine.waitsForStart && pool.scene.state.awaitedStarts == [AwaitedStart.orderOfNew: [machine.id]])
-        #expect(outlook == .impossible && blockedReason?.contains("will start when its disk \"web\" is ready") == true)
+        #expect(outlook == .impossible && blockedReason?.includes(.startsWhenVolumeReady(kind: VolumeKind.disk, volume: "web")) == true)
         expectRefused(early, .noServerFits)
         #expect(pool.scene.state.outlook(ofStarting: machine) == .ready(on: PoolScene.one))
         _ = try pool.scene.task(pool.scene.apply(start, by: .master(PoolScene.one)))
@@ -142,13 +142,9 @@ struct MachineVolumeTests {
         let start = pool.scene.apply(.startMachine(machine.id))
 
         expectRefused(refused, .noServerFits)
-        #expect(
-            Self.message(refused) == """
-                The virtual machine needs 9000 MiB of memory, but the largest server has only 8000 MiB for virtual machines. \
-                Use `--memory 8000M`, or omit `--start` to create now without starting it.
-                """)
-        let smaller = "Make the virtual machine smaller: `ovm vm set later --memory 8000M`."
-        #expect(Self.message(start).hasSuffix(smaller), "\(Self.message(start))")
+        let cause = Message.tooMuchMemoryForServers(memory: Mebibytes(9_000), capacity: Mebibytes(8_000))
+        #expect(Self.message(refused) == .tooLargeToStart(cause: cause, mebibytes: 8_000, vm: "now"))
+        #expect(Self.message(start).includes(.makeSmaller(vm: "later", mebibytes: 8_000)))
     }
 
     @Test("the advised size fits on a preferred server")
@@ -166,7 +162,7 @@ struct MachineVolumeTests {
 
         let message = Self.message(pool.scene.apply(.startMachine(giant.id)))
 
-        #expect(message.hasSuffix("`ovm vm set giant --memory 5000M`."), "\(message)")
+        #expect(message.includes(.makeSmaller(vm: "giant", mebibytes: 5_000)))
     }
 
     @Test("a machine with too much memory and too many CPUs gets one command for both")
@@ -179,7 +175,7 @@ struct MachineVolumeTests {
 
         let message = Self.message(pool.scene.apply(.startMachine(machine.id)))
 
-        #expect(message.contains("`ovm vm set giant --memory 8000M --vcpus "), "\(message)")
+        #expect(message.includes(.makeSmaller(vm: "giant", mebibytes: 8_000, virtualCPUs: 32)))
     }
 
     @Test("a machine with volumes runs on exactly the servers that see their repository, also if their folder is not shared")
@@ -194,8 +190,8 @@ struct MachineVolumeTests {
         let source = pool.scene.state.machines[machine.id]?.placement?.server
         let migration = pool.scene.apply(.migrateMachine(machine.id, MigrationRequest()))
 
-        let refusals = verdicts.map { if case .refused(let refusal) = $0.finding { refusal.message } else { "" } }
-        #expect(refusals == ["", "", "does not see the repository \"main\", which contains /repo/disks/data.img"])
+        let refusals: [Message] = verdicts.map { if case .refused(let refusal) = $0.finding { refusal.message } else { .empty } }
+        #expect(refusals == [.empty, .empty, .lacksRepository(repository: "main", path: "/repo/disks/data.img")])
         _ = try pool.scene.task(migration)
         let target = pool.scene.state.machines[machine.id]?.migration?.target
         #expect(Set([source, target]) == [PoolScene.one, PoolScene.two])
@@ -223,17 +219,17 @@ struct MachineVolumeTests {
         pool.scene.report(clone, .done(StorageFindings(size: Mebibytes(1_000))))
         pool.see(by: PoolScene.one, canClone: false)
         let spoiled = pool.scene.apply(try copy("spoiled"))
-        pool.scene.observe(machine.id, .stopped(.poweredOffItself, cause: "It ended."))
+        pool.scene.observe(machine.id, .stopped(.poweredOffItself, cause: .foreign("It ended.")))
         let task = try pool.scene.task(pool.scene.apply(try copy("copy")))
         let early = pool.scene.apply(.startMachine(machine.id))
         let attached = pool.scene.apply(.changeDevice(other.id, attachment))
         pool.scene.report(task, .done(StorageFindings(size: Mebibytes(1_000))))
 
         expectRefused(spoiled, .volumeInUse)
-        #expect(Self.message(spoiled).hasSuffix("Stop the virtual machine first: `ovm vm stop web`."))
+        #expect(Self.message(spoiled).includes(.originalInUse(vm: "web")))
         expectRefused(early, .noServerFits)
         expectRefused(attached, .noServerFits)
-        #expect(Self.message(early).hasSuffix("`ovm task watch \(task)`."))
+        #expect(Self.message(early).includes(.waitForCopy(task: task)))
         try pool.scene.start(machine.id)
     }
 
@@ -250,7 +246,7 @@ struct MachineVolumeTests {
         try pool.scene.start(one)
         expectRefused(pool.scene.apply(.startMachine(two)), .noServerFits)
         expectRefused(pool.scene.apply(.startMachine(three)), .noServerFits)
-        pool.scene.observe(one, .stopped(.startFailed, cause: "It failed."))
+        pool.scene.observe(one, .stopped(.startFailed, cause: .foreign("It failed.")))
         try pool.scene.start(three)
         try pool.scene.start(four)
     }
@@ -272,14 +268,14 @@ struct MachineVolumeTests {
         for _ in 1...2 { pool.scene.report(Self.task(of: web), .done(StorageFindings(size: Mebibytes(1)))) }
         let task = try pool.scene.task(pool.scene.apply(.deleteMachine(web.id, withDisks: true)))
         let deleting = pool.scene.state.volumes.values.filter { $0.state == .deleting(task) }.map(\.name.text).sorted()
-        pool.scene.report(task, .failed(cause: "It failed. Try again."))
+        pool.scene.report(task, .failed(cause: .foreign("It failed. Try again.")))
         pool.scene.report(task, .done(StorageFindings()))
 
         expectRefused(early, .volumeInUse)
         #expect(pool.scene.state.machines[web.id] == nil && deleting == ["boot", "own"])
         // Each disk is tried, and the task has the first cause.
         #expect(pool.scene.state.volumes.values.map(\.name.text).sorted() == ["boot", "debian", "lent", "shared"])
-        #expect(try pool.task(task).state == .failed && pool.task(task).cause == "It failed. Try again.")
+        #expect(try pool.task(task).state == .failed && pool.task(task).cause == .foreign("It failed. Try again."))
         #expect(pool.scene.state.inconsistency == nil)
     }
 

@@ -67,22 +67,22 @@ struct MigrationTests {
         #expect(pool.reserved(PoolScene.two) == .zero && pool.reserved(PoolScene.three) == Mebibytes(1_000))
         #expect(pool.scene.state.inconsistency == nil)
         let event = pool.scene.state.events.events.first { $0.kind == PoolEventKind.machineMigrated.rawValue }
-        #expect(event?.principal == "operator root", "the event names the account that asked, not the server that reported")
+        #expect(event?.principal == PoolScene.root, "the event names the account that asked, not the server that reported")
     }
 
     @Test("the first committed end counts, and a later report is refused")
     func firstWordCounts() throws {
         var handed = try Moving()
         handed.report(.received)
-        expectRefused(handed.report(.failed(cause: "Late.")), .staleObservation)
+        expectRefused(handed.report(.failed(cause: .foreign("Late."))), .staleObservation)
         expectRefused(
-            handed.scene.observe(handed.id, .failed(handed.task, cause: "Late."), by: PoolScene.two, epoch: PlacementEpoch(1)),
+            handed.scene.observe(handed.id, .failed(handed.task, cause: .foreign("Late.")), by: PoolScene.two, epoch: PlacementEpoch(1)),
             .staleObservation)
         expectRefused(handed.scene.apply(.cancelTask(handed.task)), .taskNotCancellable)
         #expect(try handed.machine.placement?.server == PoolScene.three)
 
         var given = try Moving()
-        given.scene.observe(given.id, .failed(given.task, cause: "The connection broke."))
+        given.scene.observe(given.id, .failed(given.task, cause: .foreign("The connection broke.")))
         expectRefused(given.report(.received), .staleObservation)
         let machine = try given.machine
         #expect(machine.placement?.server == PoolScene.two && machine.migration == nil && given.ended(given.task) == .failed)
@@ -103,7 +103,7 @@ struct MigrationTests {
     func givesUp(ending: Ending) throws {
         var pool = try Moving()
         switch ending {
-        case .word: pool.report(.failed(cause: "There is no memory."))
+        case .word: pool.report(.failed(cause: .foreign("There is no memory.")))
         case .cancelled: pool.scene.apply(.cancelTask(pool.task))
         case .stopped: pool.scene.apply(.stopMachine(pool.id, force: false))
         case .guestEnded: pool.scene.observe(pool.id, .ended(.poweredOffItself, isTooSoon: false))
@@ -160,7 +160,7 @@ struct MigrationTests {
         var pool = try Moving()
         pool.report(.received)
         pool.scene.open(PoolScene.three)
-        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.sentence))
+        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.message))
         let machine = try pool.machine
         #expect(machine.placement?.server == PoolScene.three && machine.placement?.epoch == PlacementEpoch(3))
         #expect(machine.status == .rebooting && pool.ended(pool.task) == .failed)
@@ -216,10 +216,10 @@ struct MigrationTests {
     func keepsWhatIsLeft() throws {
         var pool = try Moving()
         expectRefused(pool.scene.apply(.removeServer(PoolScene.three)), .serverInUse)
-        pool.report(.failed(cause: "No."))
+        pool.report(.failed(cause: .foreign("No.")))
         expectRefused(pool.scene.apply(.removeServer(PoolScene.three)), .serverInUse)
         pool.scene.apply(.stopMachine(pool.id, force: true))
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "The virtual machine was stopped as requested."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: .foreign("The virtual machine was stopped as requested.")))
         expectRefused(pool.scene.apply(.deleteMachine(pool.id)), .machineStateForbids)
         expectRefused(pool.clear(1, on: PoolScene.three), .staleObservation)
         #expect(pool.clear(2, on: PoolScene.three) == .done(.none))
@@ -234,7 +234,7 @@ struct MigrationTests {
         pool.report(.received)
         let machine = try pool.machine
         #expect(machine.placement?.server == PoolScene.two && machine.migration == nil && pool.ended(pool.task) == .failed)
-        #expect(pool.scene.state.tasks[pool.task]?.cause.contains("the pool's control (domain 9 on server alpha)") == true)
+        #expect(pool.scene.state.tasks[pool.task]?.cause.includes(.instanceOutside(domain: 9, server: "alpha")) == true)
     }
 
     @Test("anti-affinity counts an incoming machine: another member neither migrates there nor starts there")
@@ -249,7 +249,7 @@ struct MigrationTests {
         try pool.scene.start(other)
         pool.scene.observe(other, .running)
         expectRefused(pool.scene.apply(.migrateMachine(other, MigrationRequest(target: PoolScene.three))), .noServerFits)
-        pool.report(.failed(cause: "The connection was lost."))
+        pool.report(.failed(cause: .foreign("The connection was lost.")))
         pool.scene.apply(.changeMachine(other, MachineChange(preferredServers: [])))
         guard case .done(.task) = pool.scene.apply(.migrateMachine(other, MigrationRequest(target: PoolScene.three))) else {
             Issue.record("What nothing hinders any more was refused.")
@@ -268,7 +268,7 @@ struct MigrationTests {
         let machine = try pool.machine
         #expect(machine.placement?.server == PoolScene.two && machine.migration == nil && pool.ended(pool.task) == .failed)
         let cause = try #require(pool.scene.state.tasks[pool.task]?.cause)
-        #expect(cause.contains(kind == .affinity ? "an affinity rule" : "an anti-affinity rule"))
+        #expect(cause.includes(.isForbiddenByRule(kind: kind)))
     }
 
     @Test("a dead server with a leftover can be removed, and the leftover is dropped")

@@ -35,12 +35,6 @@ struct OperationTableTests {
         Row(status: .unknown, allowed: [.stop]),
     ]
 
-    private static let participles: [MachineOperation: String] = [
-        .start: "started", .stop: "stopped", .reboot: "rebooted", .pause: "paused", .unpause: "unpaused", .resize: "resized",
-        .delete: "deleted", .resetStatus: "reset to PoweredOff", .suspend: "suspended", .resume: "resumed", .migrate: "migrated",
-        .changeDevices: "reconfigured", .rename: "renamed",
-    ]
-
     private static func command(_ operation: MachineOperation, _ id: VirtualMachineID) -> PoolCommand {
         switch operation {
         case .start: .startMachine(id)
@@ -75,7 +69,7 @@ struct OperationTableTests {
         guard case .done(.machine(let id)) = scene.apply(.createMachine(definition)) else { throw SceneError(outcome: .done(.none)) }
         guard row.status != .poweredOff else { return (scene, id) }
         try scene.start(id)
-        if row.status == .error, !row.isKept { scene.observe(id, .stopped(.startFailed, cause: "Its saved state is missing.")) }
+        if row.status == .error, !row.isKept { scene.observe(id, .stopped(.startFailed, cause: .foreign("Its saved state is missing."))) }
         guard row.status != .initializing, row.status != .error || row.isKept else { return (scene, id) }
         scene.observe(id, .running)
         switch row.status {
@@ -92,7 +86,7 @@ struct OperationTableTests {
             scene.apply(.suspendMachine(id))
             guard row.status != .suspending else { break }
             scene.observe(id, .suspended)
-            scene.observe(id, .stopped(.requested, cause: "Its memory is in its saved state."))
+            scene.observe(id, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
             if row.status == .resuming { scene.apply(.resumeMachine(id)) }
         case .migrating: scene.apply(.migrateMachine(id, MigrationRequest()))
         case .unknown: scene.reach(PoolScene.one, false)
@@ -114,14 +108,21 @@ struct OperationTableTests {
             } else {
                 expectRefused(outcome, .machineStateForbids)
                 guard case .refused(let refusal) = outcome else { continue }
-                let words = try #require(Self.participles[operation])
-                let verb = row.status == .error || row.status == .unknown ? "has the status" : "is"
                 let needsNoDomain: [MachineOperation] = [.start, .resize, .changeDevices, .rename, .delete, .resetStatus]
                 let isBlockedByDomain = row.status == .error && needsNoDomain.contains(operation)
-                let blockedReason = isBlockedByDomain ? "its domain still exists" : "it \(verb) \(row.status.rawValue)"
+                let statusCodes: [Message] = [
+                    .becauseOfStatus, .becauseOfStatusOnServer, .becauseOfUnknownStatus, .becauseOfErrorWithDomain,
+                ]
+                let reasons: [Message] = isBlockedByDomain ? [.becauseDomainRemains] : statusCodes.map { $0(status: row.status) }
                 let isReached = [.pause: .paused, .suspend: .suspended, .stop: .poweredOff][operation] == row.status
-                let expected = isReached ? " is already " : "cannot be \(words), because \(blockedReason)"
-                #expect(refusal.message.contains(expected), "\(refusal.message)")
+                if isReached {
+                    #expect(refusal.message.includes(.machineAlreadyInState(status: row.status)))
+                } else if refusal.message.code == Message.wouldDiscardSavedState.code {
+                    #expect(refusal.message.includes(.wouldDiscardSavedState(operation: operation.rawValue, status: row.status)))
+                } else {
+                    #expect(refusal.message.includes(.operationNotAllowed(operation: operation.rawValue)))
+                    #expect(reasons.contains { refusal.message.includes($0) }, "\(refusal)")
+                }
                 #expect(attempt.state.machines[id] == scene.state.machines[id])
             }
             #expect(attempt.state.inconsistency == nil)

@@ -45,7 +45,7 @@ struct OperationTests {
 
         let task = try pool.task(.rebootMachine(pool.id, force: false))
         let asked = pool.machine
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "The virtual machine was stopped for a reboot."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: .foreign("The virtual machine was stopped for a reboot.")))
         let between = pool.machine
         pool.scene.observe(pool.id, .running)
 
@@ -60,11 +60,11 @@ struct OperationTests {
     func rebootOutlivesAgent() throws {
         var pool = try Running()
         let task = try pool.task(.rebootMachine(pool.id, force: false))
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "The virtual machine was stopped for a reboot."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: .foreign("The virtual machine was stopped for a reboot.")))
         let begun = pool.machine
 
         pool.scene.open(PoolScene.one)
-        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.sentence))
+        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.message))
         let again = pool.machine
         let session = pool.scene.state.servers[PoolScene.one]?.session
         pool.scene.observe(pool.id, .running)
@@ -79,14 +79,14 @@ struct OperationTests {
     func restartOutlivesAgent() throws {
         var pool = try Running { $0.endActions.onCrash = .restart }
         pool.scene.observe(pool.id, .ended(.crashed, isTooSoon: false))
-        pool.scene.observe(pool.id, .stopped(.crashed, cause: MachineStopReason.crashed.sentence))
+        pool.scene.observe(pool.id, .stopped(.crashed, cause: MachineStopReason.crashed.message))
 
         pool.scene.open(PoolScene.one)
-        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.sentence))
+        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.message))
         let again = pool.machine
-        pool.scene.observe(pool.id, .stopped(.startFailed, cause: "The start failed: no such kernel."))
+        pool.scene.observe(pool.id, .stopped(.startFailed, cause: .foreign("The start failed: no such kernel.")))
         let task = try pool.task(.startMachine(pool.id))
-        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.sentence))
+        pool.scene.observe(pool.id, .stopped(.startInterrupted, cause: MachineStopReason.startInterrupted.message))
 
         #expect(again.status == .rebooting && again.intent == .running && again.placement != nil)
         #expect(pool.machine.status == .poweredOff && pool.machine.placement == nil && pool.state(of: task) == .failed)
@@ -105,7 +105,7 @@ struct OperationTests {
                 #expect(pool.machine.allowedOperations == [.stop])
                 continue
             }
-            pool.scene.observe(pool.id, .stopped(reason, cause: reason.sentence))
+            pool.scene.observe(pool.id, .stopped(reason, cause: reason.message))
 
             if action.isRestart {
                 #expect(pool.machine.status == .rebooting && pool.machine.epoch == epoch.next)
@@ -125,14 +125,14 @@ struct OperationTests {
         pool.scene.observe(pool.id, .ended(.crashed, isTooSoon: false))
         let ended = pool.machine
         pool.scene.observe(pool.id, .dumped(.made(path: path)))
-        pool.scene.observe(pool.id, .dumped(.failed(cause: "It is said twice.")))
+        pool.scene.observe(pool.id, .dumped(.failed(cause: .foreign("It is said twice."))))
 
         #expect(ended.status == .shuttingDown && ended.isDumpAwaited && ended.allowedOperations == [.stop])
         #expect(pool.machine.placement?.end?.dump == .made(path: path) && !pool.machine.isDumpAwaited)
         let events = pool.scene.state.events.events.filter { $0.kind.hasPrefix("vm-core-dump") }
-        #expect(events.map(\.text) == ["The memory of virtual machine web was dumped to \(path) on server alpha."])
+        #expect(events.map(\.message) == [.coreDumped(vm: "web", path: path, server: "alpha")])
         #expect(pool.scene.state.inconsistency == nil)
-        pool.scene.observe(pool.id, .stopped(.crashed, cause: "The guest crashed."))
+        pool.scene.observe(pool.id, .stopped(.crashed, cause: .foreign("The guest crashed.")))
         #expect(pool.machine.status == .error && pool.machine.placement?.end == nil)
     }
 
@@ -141,7 +141,7 @@ struct OperationTests {
         var pool = try Running { $0.endActions.onCrash = .restart }
 
         pool.scene.observe(pool.id, .ended(.crashed, isTooSoon: true))
-        pool.scene.observe(pool.id, .stopped(.crashed, cause: "The guest crashed."))
+        pool.scene.observe(pool.id, .stopped(.crashed, cause: .foreign("The guest crashed.")))
 
         #expect(pool.machine.status == .error && pool.machine.placement == nil)
     }
@@ -166,11 +166,11 @@ struct OperationTests {
         var pool = try Running()
         let task = try pool.task(.pauseMachine(pool.id))
 
-        pool.scene.observe(pool.id, .failed(task, cause: "xenstored did not answer."))
-        pool.scene.observe(pool.id, .failed(TaskID(999), cause: "Another one."))
+        pool.scene.observe(pool.id, .failed(task, cause: .foreign("xenstored did not answer.")))
+        pool.scene.observe(pool.id, .failed(TaskID(999), cause: .foreign("Another one.")))
 
         #expect(pool.state(of: task) == .failed && pool.machine.status == .running && pool.machine.intent == .running)
-        #expect(pool.machine.cause.contains("xenstored did not answer."))
+        #expect(pool.machine.cause.includes(.foreign("xenstored did not answer.")))
     }
 
     @Test("a resize reserves the larger size until it is done, and a failure releases the difference")
@@ -179,7 +179,7 @@ struct OperationTests {
 
         let grow = try pool.task(.changeMachine(pool.id, MachineChange(memory: Mebibytes(3_000))))
         let growing = pool.reserved
-        pool.scene.observe(pool.id, .failed(grow, cause: "The guest does not balloon."))
+        pool.scene.observe(pool.id, .failed(grow, cause: .foreign("The guest does not balloon.")))
         let afterFailure = (pool.reserved, pool.machine.requirements.memory)
         _ = try pool.task(.changeMachine(pool.id, MachineChange(memory: Mebibytes(500), virtualCPUs: 2)))
         let shrinking = pool.reserved
@@ -204,11 +204,11 @@ struct OperationTests {
         pool.scene.observe(pool.id, .resized)
         let least = pool.reserved
         try pool.scene.stop(pool.id)
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "It was stopped."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: .foreign("It was stopped.")))
 
         expectRefused(refused, .forceNeeded)
         guard case .refused(let refusal) = refused else { return }
-        #expect(refusal.message.contains("from 6000 MiB to 32 MiB") && refusal.message.contains("ovm vm set web --memory 32M --force"))
+        #expect(refusal.message == .memoryLossNeedsForce(vm: "web", present: Mebibytes(6_000), memory: Mebibytes(32), mebibytes: 32))
         #expect(kept == Mebibytes(6_000) && least == Mebibytes(32))
         #expect(pool.scene.apply(.changeMachine(pool.id, MachineChange(memory: Mebibytes(1)))) == .done(.none))
     }
@@ -236,9 +236,11 @@ struct OperationTests {
         expectRefused(pool.scene.apply(.deleteMachine(pool.id)), .machineStateForbids)
         expectRefused(pool.scene.apply(.stopMachine(pool.id, force: false, timeout: .zero)), .invalidValue)
 
-        #expect(unpause.message.contains("cannot be unpaused, because it is Running on server"))
-        #expect(reboot.message.contains("cannot be rebooted, because it is Paused"))
-        #expect(reboot.message.hasSuffix("Unpause the machine first: `ovm vm unpause web`."))
-        #expect(start.message.hasSuffix("To unpause the machine instead, run `ovm vm unpause web`."))
+        #expect(unpause.message["operation"] == .text("unpause"))
+        #expect(unpause.message.includes(.becauseOfStatusOnServer(status: MachineStatus.running)))
+        #expect(reboot.message["operation"] == .text("reboot"))
+        #expect(reboot.message.includes(.becauseOfStatusOnServer(status: MachineStatus.paused)))
+        #expect(reboot.message.includes(.otherOperationFirst(operation: "unpause", vm: "web")))
+        #expect(start.message.includes(.otherOperationInstead(operation: "unpause", vm: "web")))
     }
 }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Owners and groups of virtual machines")
 struct OwnershipTests {
-    private static func message(_ outcome: CommandOutcome) -> String? {
+    private static func message(_ outcome: CommandOutcome) -> Message? {
         if case .refused(let refusal) = outcome { refusal.message } else { nil }
     }
 
@@ -38,7 +38,7 @@ struct OwnershipTests {
         let named = pool.scene.apply(try definition(.numbered(pool.lab)), by: both)
 
         expectRefused(unnamed, .invalidValue)
-        #expect(Self.message(unnamed)?.contains("`--group shop`") == true)
+        #expect(Self.message(unnamed)?.includes(.groupIsAmbiguous(group: "shop")) == true)
         expectRefused(foreign, .groupNotFound)
         guard case .done(.machine(let id)) = named else { throw SceneError(outcome: named) }
         #expect(pool.scene.state.machines[id]?.group == pool.lab)
@@ -61,7 +61,8 @@ struct OwnershipTests {
             let hidden = copy.apply(.machine(.named(probe), request), by: pool.sara)
             let unknown = copy.apply(.machine(.named(absent), request), by: pool.sara)
             expectRefused(hidden, .machineNotFound)
-            #expect(Self.message(hidden) == Self.message(unknown)?.replacing("absent", with: "probe"), "\(request)")
+            #expect(Self.message(hidden) == Message.noSuchMachine(vm: probe), "\(request)")
+            #expect(Self.message(unknown) == Message.noSuchMachine(vm: absent), "\(request)")
             let numbered = copy.apply(.machine(.numbered(pool.probe), request), by: pool.sara)
             #expect(numbered == copy.apply(.machine(.numbered(VirtualMachineID(99)), request), by: pool.sara), "\(request)")
         }
@@ -97,11 +98,11 @@ struct OwnershipTests {
         let told = pool.scene.apply(.machine(.named(second), .start))
 
         expectRefused(refused, .noServerFits)
-        #expect(Self.message(refused)?.contains("because another virtual machine uses") == true)
-        #expect(Self.message(refused)?.contains("first") == false)
+        #expect(Self.message(refused)?.includes(.diskHolder) == true)
+        #expect(Self.message(refused)?.description.contains("first") == false)
         expectRefused(taken, .machineNameTaken)
-        #expect(Self.message(taken)?.contains("ovm vm show") == false)
-        #expect(Self.message(told)?.contains("virtual machine first uses") == true)
+        #expect(Self.message(taken)?.code == Message.machineNameIsTaken.code)
+        #expect(Self.message(told)?.includes(.diskHolder(vm: "first")) == true)
     }
 
     @Test("users manage only rules whose machines are all theirs, and no rules with tags")
@@ -166,9 +167,9 @@ struct OwnershipTests {
         pool.scene.apply(.account(.named("leo"), .revoke))
 
         expectRefused(withMachine, .groupInUse)
-        #expect(Self.message(withMachine)?.contains("`ovm vm set till --group GROUP`") == true)
+        #expect(Self.message(withMachine)?.includes(.groupHasMachines(vm: "till")) == true)
         expectRefused(withMember, .groupInUse)
-        #expect(Self.message(withMember)?.contains("`ovm account set sara --remove-group shop`") == true)
+        #expect(Self.message(withMember)?.includes(.groupHasMembers(account: "sara", group: "shop")) == true)
         #expect(empty == .done(.none))
         #expect(pool.scene.state.machines[pool.probe]?.owner == nil && pool.scene.state.machines[pool.probe]?.group == pool.lab)
         #expect(pool.scene.state.inconsistency == nil)

@@ -1,3 +1,4 @@
+import PoolMessages
 import Placement
 import PoolModel
 import PoolStateMachine
@@ -172,7 +173,7 @@ struct PoolScene {
     static func definition(
         _ name: String = "web", memory: Int = 1_000, virtualCPUs: Int = 1, preferred: [ServerID] = [], uuid: UInt64? = nil,
         configuration: String = "name = 'web'", interfaces: [InterfaceRequirement] = [], disks: [MachineDisk]? = nil,
-        hostSettings: [String]? = []
+        hostSettings: [HostSetting]? = []
     ) throws -> MachineDefinition {
         let number = uuid ?? name.utf8.reduce(7) { $0 &* 31 &+ UInt64($1) }
         return MachineDefinition(
@@ -200,10 +201,9 @@ func expectRefused(
         Issue.record("\(outcome) was not refused as \(type.rawValue)", sourceLocation: sourceLocation)
         return
     }
-    #expect(refusal.type == type, "\(refusal.message)", sourceLocation: sourceLocation)
-    #expect(
-        refusal.message.hasSuffix(".") && refusal.message.contains(". "), "no cause and remedy: \(refusal.message)",
-        sourceLocation: sourceLocation)
+    #expect(refusal.type == type, "\(refusal)", sourceLocation: sourceLocation)
+    let wording = refusal.message.wording
+    #expect(wording.detail.hasSuffix(".") && wording.remedy != nil, "no cause and remedy: \(refusal)", sourceLocation: sourceLocation)
 }
 
 /// The progress of the saved state of a machine's memory.

@@ -65,8 +65,8 @@ struct PoolViewTests {
         let shown = scene.state.withoutMaster(silent: [PoolScene.two])
 
         #expect(machines.map { shown.machines[$0]?.status } == [.unknown, .running])
-        let cause = shown.machines[machines[0]]?.cause ?? ""
-        #expect(cause.contains("systemctl start ovm-agent") && !cause.contains("declare-dead"), "\(cause)")
+        let cause = shown.machines[machines[0]]?.cause ?? .empty
+        #expect(cause.includes(.startAgentWithoutMaster) && !cause.includes(.startAgentOrDeclareDead))
         #expect(shown.appliedIndex == scene.state.appliedIndex && shown.events.count == scene.state.events.count)
         #expect(scene.state.machines[machines[0]]?.status == .running)
     }
@@ -77,15 +77,15 @@ struct PoolViewTests {
         let unmanagedDomains = [pool.till, pool.probe].map { UnmanagedDomain(machine: $0, domain: 7) }
         pool.scene.apply(.unmanagedDomains(server: PoolScene.one, session: SessionNumber(1), unmanagedDomains), by: .server(PoolScene.one))
         pool.scene.apply(
-            .sessionBlocked(server: PoolScene.one, session: SessionNumber(1), blockedReason: "Domain 7 (probe) runs here."),
+            .sessionBlocked(server: PoolScene.one, session: SessionNumber(1), blockedReason: .foreign("Domain 7 (probe) runs here.")),
             by: .server(PoolScene.one))
 
         let sara = try #require(view(pool, of: pool.sara).server(PoolScene.one))
         let root = try #require(view(pool, of: PoolScene.root).server(PoolScene.one))
 
         #expect(sara.unmanagedDomains.map(\.machine) == [pool.till] && root.unmanagedDomains.count == 2)
-        #expect(sara.blockedReason == "Server alpha cannot connect to the pool. The reason is shown only to administrators.")
-        #expect(root.blockedReason?.contains("probe") == true)
+        #expect(sara.blockedReason == .blockedReasonHidden(server: "alpha"))
+        #expect(root.blockedReason == .foreign("Domain 7 (probe) runs here."))
     }
 
     @Test("an event belongs to the readers that the machine had then")
@@ -113,10 +113,10 @@ struct PoolViewTests {
         let events = view(pool, of: pool.sara).events(after: .zero, most: 100) ?? []
         let refused = pool.scene.apply(.createRule(try PoolScene.rule("mine", .antiAffinity, machines: ["till", "scale"])), by: pool.sara)
 
-        let changes = events.filter { $0.kind == "vm-changed" }.map(\.text)
-        #expect(changes.allSatisfy { $0.hasSuffix("was changed. It was added to a placement rule.") })
+        let changes = events.filter { $0.kind == "vm-changed" }.map(\.message)
+        #expect(changes.allSatisfy { $0.includes(.addedToRules(rules: [Message.hiddenRule])) })
         #expect(events.count { $0.kind == "vm-changed" } == 2)
         guard case .refused(let refusal) = refused else { return #expect(Bool(false), "\(refused)") }
-        #expect(refusal.type == .ruleContradicts && !refusal.message.contains("hidden"))
+        #expect(refusal.type == .ruleContradicts && !refusal.message.description.contains("hidden"))
     }
 }

@@ -14,12 +14,12 @@ struct QuotaTests {
         try pool.scene.start(pool.probe)
         pool.scene.observe(pool.till, .running)
         try pool.scene.stop(pool.till)
-        pool.scene.observe(pool.till, .stopped(.requested, cause: "It was stopped."))
+        pool.scene.observe(pool.till, .stopped(.requested, cause: .foreign("It was stopped.")))
 
         expectRefused(refused, .quotaExceeded)
         guard case .refused(let refusal) = refused else { return }
-        #expect(refusal.message.contains("Group \"shop\" has a quota of 1500 MiB of memory. Its running virtual machines use 1000 MiB,"))
-        #expect(refusal.message.contains("`ovm group set shop --memory 2000M`"))
+        #expect(refusal.message.includes(.memoryQuotaExceeded(group: "shop", limit: Mebibytes(1_500), used: Mebibytes(1_000))))
+        #expect(refusal.message["mebibytes"] == .number(2_000) && refusal.message["tooLarge"] == nil)
         try pool.scene.start(second)
     }
 
@@ -31,7 +31,7 @@ struct QuotaTests {
         pool.scene.observe(pool.till, .running)
         pool.scene.apply(.suspendMachine(pool.till))
         pool.scene.observe(pool.till, .suspended)
-        pool.scene.observe(pool.till, .stopped(.requested, cause: "Its memory is in its saved state."))
+        pool.scene.observe(pool.till, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
         try pool.scene.start(second)
 
         expectRefused(pool.scene.apply(.resumeMachine(pool.till)), .quotaExceeded)

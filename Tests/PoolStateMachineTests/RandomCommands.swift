@@ -76,7 +76,7 @@ struct RandomCommands {
             let isBlocked = chance(3)
             return (
                 isBlocked
-                    ? .sessionBlocked(server: server, session: session, blockedReason: "A service is on.")
+                    ? .sessionBlocked(server: server, session: session, blockedReason: .foreign("A service is on."))
                     : .released(server: server, session: session), .server(server)
             )
         case 69..<78:
@@ -175,14 +175,18 @@ struct RandomCommands {
             return (.migrateMachine(machine.id, MigrationRequest(target: target)), PoolScene.root)
         case .migrating where machine.migration != nil && !chance(4): return migrationReported(of: machine, in: state)
         case .shuttingDown where machine.placement == nil: return savedStateRemoved(in: state)
-        case .suspending: words = machine.savedStatePhase == .writing ? [.suspended] : [.stopped(.requested, cause: "It is suspended.")]
-        case .shuttingDown, .unknown: words = [.stopped(.requested, cause: "It was stopped.")]
+        case .suspending:
+            words = machine.savedStatePhase == .writing ? [.suspended] : [.stopped(.requested, cause: .foreign("It is suspended."))]
+        case .shuttingDown, .unknown: words = [.stopped(.requested, cause: .foreign("It was stopped."))]
         case .resuming:
-            words = [.running, .running, .stopped(.startFailed, cause: "It failed."), .stopped(.startInterrupted, cause: "It ended.")]
+            words = [
+                .running, .running, .stopped(.startFailed, cause: .foreign("It failed.")),
+                .stopped(.startInterrupted, cause: .foreign("It ended.")),
+            ]
         case .migrating:
             words =
-                [.running, .stopped(.vanished, cause: "It is gone.")]
-                + (machine.task.map { [.failed($0, cause: "It broke.")] } ?? [])
+                [.running, .stopped(.vanished, cause: .foreign("It is gone."))]
+                + (machine.task.map { [.failed($0, cause: .foreign("It broke."))] } ?? [])
         case .initializing, .running, .rebooting, .pausing, .unpausing, .paused: words = [.running]
         }
         let server = machine.placement?.server ?? PoolScene.one
@@ -202,7 +206,7 @@ struct RandomCommands {
         return (
             .migrationReported(
                 machine.id, server: server, session: session(of: server, in: state), epoch: epoch,
-                chance(3) ? .failed(cause: "It broke.") : .received), .server(server)
+                chance(3) ? .failed(cause: .foreign("It broke.")) : .received), .server(server)
         )
     }
 
@@ -226,7 +230,7 @@ struct RandomCommands {
         return (
             .savedStateRemoved(
                 machine?.id ?? VirtualMachineID(1), server: server, session: session(of: server, in: state),
-                epoch: machine?.savedState?.epoch ?? PlacementEpoch(random.next() % 4), failure: chance(3) ? "It failed." : nil),
+                epoch: machine?.savedState?.epoch ?? PlacementEpoch(random.next() % 4), failure: chance(3) ? .foreign("It failed.") : nil),
             .server(server)
         )
     }
@@ -277,17 +281,17 @@ struct RandomCommands {
         let reasons: [MachineStopReason] = [.requested, .poweredOffItself, .crashed, .vanished, .startFailed, .startInterrupted]
         let reason = reasons[Int.random(in: 0..<reasons.count, using: &random)]
         let observations: [MachineObservation] = [
-            .running, .running, .paused, .stopped(reason, cause: "It stopped."),
+            .running, .running, .paused, .stopped(reason, cause: .foreign("It stopped.")),
             .suspended, .suspended, .ended(.crashed, isTooSoon: false), .dumped(.made(path: "/dump")),
-            .dumped(.failed(cause: "It failed.")),
+            .dumped(.failed(cause: .foreign("It failed."))),
         ]
         var observation = observations[Int.random(in: 0..<observations.count, using: &random)]
         // A server that suspends a guest usually succeeds.
         if let phase = state.machines[machine]?.savedStatePhase, !chance(4) {
-            observation = phase == .writing ? .suspended : .stopped(.requested, cause: "It is suspended.")
+            observation = phase == .writing ? .suspended : .stopped(.requested, cause: .foreign("It is suspended."))
         }
         if let task = state.machines[machine]?.task, state.machines[machine]?.deviceChange != nil, !chance(4) {
-            observation = chance(3) ? .failed(task, cause: "It failed.") : .deviceChanged(task)
+            observation = chance(3) ? .failed(task, cause: .foreign("It failed.")) : .deviceChanged(task)
         }
         return (
             .observed(machine, server: server, session: session(of: server, in: state), epoch: epoch, observation), .server(server)

@@ -103,7 +103,7 @@ extension RandomCommands {
             findings.identity = UniqueIdentifier(high: 500, low: UInt64(state.repositories[repository]?.place.location.utf8.last ?? 0))
         }
         let results: [StorageOperationResult] = [
-            .done(findings), .done(findings), .done(findings), .failed(cause: "It failed. Try again."), .cancelled,
+            .done(findings), .done(findings), .done(findings), .failed(cause: .foreign("It failed. Try again.")), .cancelled,
         ]
         return (
             .storageReported(

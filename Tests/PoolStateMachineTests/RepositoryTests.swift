@@ -4,8 +4,8 @@ import Testing
 
 @Suite("Repositories")
 struct RepositoryTests {
-    private static func message(_ outcome: CommandOutcome) -> String {
-        if case .refused(let refusal) = outcome { refusal.message } else { "" }
+    private static func message(_ outcome: CommandOutcome) -> Message {
+        if case .refused(let refusal) = outcome { refusal.message } else { .empty }
     }
 
     @Test("a new repository is prepared by a server, and takes the identity that the storage has")
@@ -30,11 +30,11 @@ struct RepositoryTests {
         let same = try pool.scene.task(pool.scene.apply(.addRepository(try StorageScene.repository("copy", at: "/mnt"))))
         pool.scene.report(same, .done(StorageFindings(identity: StorageScene.identity)))
         let broken = try pool.scene.task(pool.scene.apply(.addRepository(try StorageScene.repository("copy", at: "/mnt"))))
-        pool.scene.report(broken, .failed(cause: "The folder does not exist. Create it first."))
+        pool.scene.report(broken, .failed(cause: .foreign("The folder does not exist. Create it first.")))
 
         #expect(pool.scene.state.repositories.count == 1)
-        #expect(try pool.task(same).state == .failed && pool.task(same).cause.contains("already in the pool as repository \"main\""))
-        #expect(try pool.task(broken).cause == "The folder does not exist. Create it first.")
+        #expect(try pool.task(same).state == .failed && pool.task(same).cause.includes(.storageAlreadyInPool(repository: "main")))
+        #expect(try pool.task(broken).cause == .foreign("The folder does not exist. Create it first."))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -83,7 +83,7 @@ struct RepositoryTests {
         let done = pool.scene.apply(remove)
 
         expectRefused(used, .repositoryInUse)
-        #expect(Self.message(used).contains("virtual machine web uses a disk in this repository"))
+        #expect(Self.message(used).includes(.repositoryUsedByMachine(vm: "web")))
         expectRefused(busy, .repositoryInUse)
         #expect(done == .done(.none) && pool.scene.state.repositories.isEmpty && pool.scene.state.volumes.isEmpty)
         #expect(pool.scene.state.inconsistency == nil)
@@ -112,7 +112,8 @@ struct RepositoryTests {
 
         let events = pool.scene.state.events.events.dropFirst(before)
         #expect(events.allSatisfy { $0.kind == PoolEventKind.repositoryFilling.rawValue })
-        let expected = ["is 81 % full", "is 91 % full", "has enough space again. It is 40 % full"]
-        #expect(events.map { String($0.text.prefix { $0 != "(" }) } == expected.map { "Repository \"main\" \($0) " })
+        let codes: [Message] = [.repositoryIsFilling, .repositoryIsFilling, .repositoryHasSpaceAgain]
+        #expect(events.map(\.message.code) == codes.map(\.code) && events.allSatisfy { $0.message["repository"] == .text("main") })
+        #expect(events.map { $0.message["percent"] } == [.number(81), .number(91), .number(40)])
     }
 }

@@ -64,7 +64,7 @@ struct RequestTests {
         #expect(scene.state.requests[PoolScene.one]?.outcomes.keys.sorted() == [4, 5, 6])
         expectRefused(late, .alreadyAnswered)
         guard case .refused(let refusal) = late else { return }
-        #expect(refusal.message.contains("no longer knows the result of this request. Check whether your request was carried out"))
+        #expect(refusal.message.includes(.resultForgotten))
         #expect(scene.state.machines[id]?.tags[key] == "6")
     }
 

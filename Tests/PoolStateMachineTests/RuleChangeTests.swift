@@ -24,11 +24,9 @@ struct RuleChangeTests {
         #expect(scene.state.digest != before)
         #expect(scene.state.inconsistency == nil)
         let event = try #require(scene.state.events.events.last { $0.kind == "rule-changed" })
-        #expect(
-            event.text
-                == "Rule \"spread\" was changed from soft to hard. Added to the rule: c. "
-                + "The rule keeps its virtual machines on different servers."
-        )
+        #expect(event.message.includes(.ruleWasChanged(rule: "spread", former: RuleStrength.soft, strength: RuleStrength.hard)))
+        #expect(event.message.includes(.addedToRule(members: [Message.ruleMemberMachine(vm: "c")])))
+        #expect(event.message.includes(.ruleKeeps(strength: RuleStrength.hard, kind: RuleKind.antiAffinity)))
         #expect(event.object == "spread" && event.objectKind == "rule")
     }
 
@@ -106,14 +104,13 @@ struct RuleChangeTests {
         #expect(scene.state.rules(of: machine).map(\.definition.name.text) == ["spread"])
         #expect(machine.requirements.memory == Mebibytes(300))
         #expect(machine.changedAt == scene.state.appliedIndex)
-        let texts = scene.state.events.events.suffix(3).map(\.text)
-        #expect(texts[0].hasSuffix(". It was added to rule \"spread\". It was removed from rule \"near\"."))
-        #expect(texts[1] == "Rule \"spread\" was changed. Added to the rule: c. The rule keeps its virtual machines on different servers.")
-        #expect(
-            texts[2]
-                == """
-                Rule "near" was changed. Removed from the rule: c. The rule tries to keep its virtual machines together on one server.
-                """)
+        let messages = scene.state.events.events.suffix(3).map(\.message)
+        let members = [Message.ruleMemberMachine(vm: "c")]
+        #expect(messages[0].includes(.addedToRules(rules: [Message.namedRule(rule: "spread")])))
+        #expect(messages[0].includes(.removedFromRules(rules: [Message.namedRule(rule: "near")])))
+        #expect(messages[1].includes(.ruleWasChanged(rule: "spread")) && messages[1].includes(.addedToRule(members: members)))
+        #expect(messages[2].includes(.ruleWasChanged(rule: "near")) && messages[2].includes(.removedFromRule(members: members)))
+        #expect(messages[2].includes(.ruleKeeps(strength: RuleStrength.soft, kind: RuleKind.affinity)))
         #expect(scene.apply(.changeMachine(machines[2], MachineChange(addedRules: [.numbered(spread)]))) == .done(.none))
         #expect(scene.state.machines[machines[2]]?.changedAt != scene.state.appliedIndex)
     }

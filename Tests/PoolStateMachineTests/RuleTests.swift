@@ -17,10 +17,8 @@ struct RuleTests {
         #expect(Set([try scene.place(of: "a"), try scene.place(of: "b")]) == [PoolScene.one, PoolScene.two])
         expectRefused(outcome, .noServerFits)
         guard case .refused(let refusal) = outcome else { return }
-        #expect(
-            refusal.message.contains(
-                "alpha hosts a, which must stay apart from this virtual machine (rule \"spread\"). Server beta hosts b, which must stay"))
-        #expect(refusal.message.hasSuffix("`ovm rule set spread --soft`."))
+        for opponent in ["a", "b"] { #expect(refusal.message.includes(.hostsOpponent(vm: opponent, rule: "spread"))) }
+        #expect(refusal.message.includes(.makeRuleSoft(rule: "spread")))
     }
 
     @Test("a member on an unreachable server still counts there")
@@ -48,7 +46,7 @@ struct RuleTests {
         try scene.start(machines[0])
         expectRefused(scene.apply(.startMachine(machines[1])), .noServerFits)
 
-        scene.observe(machines[0], .stopped(.poweredOffItself, cause: "It powered itself off."))
+        scene.observe(machines[0], .stopped(.poweredOffItself, cause: .foreign("It powered itself off.")))
 
         try scene.start(machines[1])
         #expect(scene.state.inconsistency == nil)
@@ -105,12 +103,8 @@ struct RuleTests {
         try scene.start(machines[1])
 
         let placed = try #require(scene.state.events.events.last { $0.kind == "vm-placed" })
-        #expect(
-            placed.text.hasSuffix(
-                """
-                 No other server is suitable. Choosing alpha breaks the soft rule "spread". That rule says that this machine should not \
-                share a server with a.
-                """))
+        #expect(placed.message.includes(.onlySuitableServer) && placed.message.includes(.choiceBreaksRule(server: "alpha")))
+        #expect(placed.message.includes(.softRuleKeepsApart(rule: "spread", vm: "a")))
     }
 
     @Test("the event of a placement says whether free resources or a soft rule chose the server")
@@ -121,9 +115,10 @@ struct RuleTests {
 
         for machine in machines { try scene.start(machine) }
 
-        let texts = scene.state.events.events.filter { $0.kind == "vm-placed" }.map(\.text)
-        #expect(texts.first?.contains("on server alpha. No other suitable server has more free resources (alpha ") == true)
-        #expect(texts.last == "Virtual machine b will start on server alpha. That server fits the placement rules best.")
+        let messages = scene.state.events.events.filter { $0.kind == "vm-placed" }.map(\.message)
+        #expect(messages.first?["server"] == .text("alpha") && messages.first?.includes(.equallyFree) == true)
+        #expect(messages.last?.includes(.machineWillStart(vm: "b", server: "alpha")) == true)
+        #expect(messages.last?.includes(.fitsRulesBest) == true)
     }
 
     @Test(

@@ -62,10 +62,10 @@ struct SessionTests {
             #expect(machine.placement == nil)
             #expect(machine.status == .poweredOff)
             #expect(machine.intent == .running && machine.waitsForStart)
-            #expect(machine.cause.contains("beta"))
+            #expect(machine.cause["server"] == .text("beta"))
         }
         #expect(scene.state.tasks[task]?.state == .failed)
-        #expect(scene.state.tasks[task]?.cause.contains("beta") == true)
+        #expect(scene.state.tasks[task]?.cause["server"] == .text("beta"))
         #expect(scene.state.machines[elsewhere]?.status == .running)
         #expect(scene.state.reservations(on: PoolScene.two).machines == 0)
     }
@@ -104,7 +104,8 @@ struct SessionTests {
         var scene = try PoolScene()
         let machine = try scene.runMachine(on: PoolScene.one)
         let other = try scene.createMachine("db")
-        let command = PoolCommand.sessionBlocked(server: PoolScene.one, session: SessionNumber(1), blockedReason: "A service is on.")
+        let command = PoolCommand.sessionBlocked(
+            server: PoolScene.one, session: SessionNumber(1), blockedReason: .foreign("A service is on."))
 
         let first = scene.apply(command, by: .server(PoolScene.one))
         let changedAt = scene.state.servers[PoolScene.one]?.changedAt
@@ -115,7 +116,7 @@ struct SessionTests {
         scene.open(PoolScene.one)
 
         #expect(first == .done(.none) && second == .done(.none))
-        #expect(shown == "A service is on.")
+        #expect(shown == .foreign("A service is on."))
         #expect(placement?.server == PoolScene.one)
         expectRefused(start, .noServerFits)
         #expect(changedAt != scene.state.servers[PoolScene.one]?.changedAt)
@@ -133,7 +134,7 @@ struct SessionTests {
         let before = scene.state.machines
 
         let words: [CommandOutcome] = [
-            scene.observe(machine, .stopped(.crashed, cause: "It crashed."), session: former),
+            scene.observe(machine, .stopped(.crashed, cause: .foreign("It crashed.")), session: former),
             scene.reach(PoolScene.one, false, session: former),
             scene.apply(.released(server: PoolScene.one, session: former), by: .server(PoolScene.one)),
             scene.apply(.serverFacts(server: PoolScene.one, session: former, PoolScene.facts(total: 1)), by: .server(PoolScene.one)),
@@ -189,7 +190,7 @@ struct ServerStateTests {
         let lost = try #require(scene.state.machines[machine])
         #expect(lost.status == .unknown)
         #expect(lost.placement?.server == placement.server && lost.placement?.epoch == placement.epoch)
-        #expect(lost.cause.contains(PoolScene.names[Int(placement.server.number) - 1]))
+        #expect(lost.cause["server"] == .text(PoolScene.names[Int(placement.server.number) - 1]))
         let refused = scene.apply(.startMachine(machine))
         expectRefused(refused, .machineStateForbids)
         #expect(scene.state.machines[machine] == lost)
@@ -228,20 +229,15 @@ struct ServerStateTests {
     func namesWhoIsLeft() throws {
         var scene = try PoolScene()
         scene.apply(.maintenance(server: PoolScene.one, isOn: true))
-        let empty = scene.state.events.events.last?.text
+        let empty = scene.state.events.events.last?.message
         scene.apply(.maintenance(server: PoolScene.one, isOn: false))
         for number in (1...12).reversed() { _ = try scene.runMachine("web\(number + 10)", memory: 10, on: PoolScene.one) }
 
         scene.apply(.maintenance(server: PoolScene.one, isOn: true))
 
-        let names = (11...20).map { "web\($0)" }.joined(separator: ", ")
-        #expect(empty == "Server alpha is in maintenance and accepts no new virtual machines. No virtual machine is left on the server.")
-        #expect(
-            scene.state.events.events.last?.text
-                == """
-                Server alpha is in maintenance and accepts no new virtual machines. These virtual machines are still on the server: \
-                \(names) and 2 more.
-                """)
+        let left = Message.machinesLeft(vms: (11...20).map { "web\($0)" }, rest: 2)
+        #expect(empty == Message.maintenanceBegan(server: "alpha", machines: Message.noMachineLeft))
+        #expect(scene.state.events.events.last?.message == Message.maintenanceBegan(server: "alpha", machines: left))
     }
 
     @Test("a server with machines cannot be removed, nor can the last server")
@@ -250,7 +246,7 @@ struct ServerStateTests {
         let machine = try scene.runMachine(on: PoolScene.two)
 
         expectRefused(scene.apply(.removeServer(PoolScene.two)), .serverInUse)
-        scene.observe(machine, .stopped(.poweredOffItself, cause: "It powered itself off."))
+        scene.observe(machine, .stopped(.poweredOffItself, cause: .foreign("It powered itself off.")))
         #expect(scene.apply(.removeServer(PoolScene.two)) == .done(.none))
         expectRefused(scene.apply(.removeServer(PoolScene.two)), .serverNotFound)
         expectRefused(scene.apply(.removeServer(PoolScene.one)), .serverInUse)

@@ -48,13 +48,12 @@ struct SettingsTests {
 
         let events = scene.state.events.events.filter { $0.index == scene.state.appliedIndex }
         #expect(
-            events.map(\.text) == [
-                "The CPU overcommit ratio was changed from 4 to 6.",
-                "The maximum number of servers that vote for the master was changed from 5 to 3.",
-                "The setting --voter-replacement was changed from 600 s to 3600 s.",
+            events.map(\.message) == [
+                .overcommitRatioChanged(former: 4, ratio: 6), .voterLimitChanged(former: 5, limit: 3),
+                .voterReplacementChanged(former: 600, seconds: 3_600),
             ])
         #expect(events.allSatisfy { $0.kind == "setting-changed" && $0.objectKind == "pool" && $0.object == "test" })
-        #expect(events.allSatisfy { $0.principal == "operator root" && $0.reason == "two sites" && $0.time == scene.state.poolTime })
+        #expect(events.allSatisfy { $0.principal == PoolScene.root && $0.reason == "two sites" && $0.time == scene.state.poolTime })
     }
 
     @Test("a command that changes nothing adds no event, and the version stays")
@@ -103,7 +102,7 @@ struct SettingsTests {
         scene.apply(.changeSettings(PoolSettingsChange(overcommitRatio: 1)))
         let third = scene.apply(.startMachine(machines[2]))
 
-        for outcome in [first, second] { if case .refused(let refusal) = outcome { Issue.record("\(refusal.message)") } }
+        for outcome in [first, second] { if case .refused(let refusal) = outcome { Issue.record("\(refusal)") } }
         expectRefused(refused, .noServerFits)
         // Machines above a lowered ratio keep running, but no other one starts.
         expectRefused(third, .noServerFits)

@@ -4,10 +4,10 @@ import Testing
 
 @Suite("A server with less memory than is reserved there")
 struct ShrinkingServerTests {
-    private static func change(_ scene: inout PoolScene, total: Int) -> String {
+    private static func change(_ scene: inout PoolScene, total: Int) -> Message {
         let session = scene.state.servers[PoolScene.one]?.session ?? .none
         scene.apply(.serverFacts(server: PoolScene.one, session: session, PoolScene.facts(total: total)), by: .server(PoolScene.one))
-        return scene.state.events.events.last?.text ?? ""
+        return scene.state.events.events.last?.message ?? .empty
     }
 
     @Test("the event names the deficit and the reservations; running machines stay, and a start is refused with the figures")
@@ -17,16 +17,16 @@ struct ShrinkingServerTests {
         let other = try scene.createMachine("other", memory: 500)
         let before = scene.state.machines[running]
 
-        let sentence = Self.change(&scene, total: 4_500)
+        let message = Self.change(&scene, total: 4_500)
         let start = scene.apply(.startMachine(other))
 
-        #expect(sentence.contains("CPUs and 2500 MiB of memory for virtual machines"), "\(sentence)")
-        #expect(sentence.contains("Its virtual machines need 3000 MiB, which is 500 MiB more than is available."), "\(sentence)")
+        #expect(message.includes(.serverReportsFacts(memory: Mebibytes(2_500))))
+        #expect(message.includes(.memoryOvercommitted(memory: Mebibytes(3_000), missing: Mebibytes(500))))
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == Mebibytes(500))
         #expect(scene.state.machines[running] == before)
         expectRefused(start, .noServerFits)
         guard case .refused(let refusal) = start else { return }
-        #expect(refusal.message.contains("alpha has 0 MiB of memory free, but the machine needs 500 MiB"), "\(refusal.message)")
+        #expect(refusal.message.includes(.lacksMemory(free: Mebibytes(0), needed: Mebibytes(500))))
     }
 
     @Test("an event says when the reservations fit again")
@@ -39,10 +39,9 @@ struct ShrinkingServerTests {
         let enough = Self.change(&scene, total: 5_000)
         let more = Self.change(&scene, total: 6_000)
 
-        #expect(less.contains("400 MiB more than is available"), "\(less)")
-        #expect(
-            enough.hasSuffix("machines. The server is no longer short of memory."), "\(enough)")
-        #expect(more.hasSuffix("of memory for virtual machines."), "\(more)")
+        #expect(less.includes(.memoryOvercommitted(missing: Mebibytes(400))))
+        #expect(enough.includes(.memorySufficient) && !enough.includes(.memoryOvercommitted))
+        #expect(more.code == Message.serverReportsFacts.code)
         #expect(scene.state.overcommittedMemory(on: PoolScene.one) == .zero)
     }
 
@@ -55,8 +54,8 @@ struct ShrinkingServerTests {
         scene.open(PoolScene.one, facts: PoolScene.facts(total: 4_500))
         booted.open(PoolScene.one, boot: 2, facts: PoolScene.facts(total: 4_500))
 
-        #expect(scene.state.events.events.last?.text.contains("500 MiB more than is available") == true)
+        #expect(scene.state.events.events.last?.message.includes(.memoryOvercommitted(missing: Mebibytes(500))) == true)
         #expect(booted.state.overcommittedMemory(on: PoolScene.one) == .zero)
-        #expect(!booted.state.events.events.contains { $0.text.contains("more than is available") })
+        #expect(!booted.state.events.events.contains { $0.message.includes(.memoryOvercommitted) })
     }
 }

@@ -34,7 +34,7 @@ struct StartTests {
         let outcome = scene.apply(.startMachine(large))
 
         guard case .refused(let refusal) = outcome else { Issue.record("\(outcome)"); return }
-        #expect(refusal.message.hasSuffix("`ovm vm set large --memory 3000M`."), "\(refusal.message)")
+        #expect(refusal.message.includes(.makeSmaller(vm: "large", mebibytes: 3_000)))
     }
 
     @Test("two starts compete for the last resources: the second is refused, with the reason of every server")
@@ -48,10 +48,8 @@ struct StartTests {
 
         expectRefused(third, .noServerFits)
         guard case .refused(let refusal) = third else { return }
-        #expect(
-            refusal.message.contains(
-                "needs 5000 MiB. Server beta has 3000 MiB of memory free, but the machine needs 5000 MiB. "),
-            "\(refusal)")
+        let reason = Message.lacksMemory(free: Mebibytes(3_000), needed: Mebibytes(5_000))
+        for server in ["alpha", "beta"] { #expect(refusal.message.includes(.serverRefuses(server: server, reason: reason))) }
         #expect(Set(ids.prefix(2).compactMap { scene.state.machines[$0]?.placement?.server }) == [PoolScene.one, PoolScene.two])
         #expect(scene.state.machines[ids[2]]?.placement == nil)
         #expect(scene.state.machines[ids[2]]?.status == .poweredOff)
@@ -134,7 +132,7 @@ struct StartTests {
         for _ in 0..<3 {
             try scene.start(id)
             epochs.append(try #require(scene.state.machines[id]?.placement?.epoch.number))
-            scene.observe(id, .stopped(.startFailed, cause: "The start failed."))
+            scene.observe(id, .stopped(.startFailed, cause: .foreign("The start failed.")))
         }
 
         #expect(epochs == [1, 2, 3])
@@ -169,15 +167,15 @@ struct ObservationTests {
         let id = try scene.createMachine()
         let task = try scene.start(id)
 
-        scene.observe(id, .stopped(reason, cause: "Something happened."))
+        scene.observe(id, .stopped(reason, cause: .foreign("Something happened.")))
 
         let machine = try #require(scene.state.machines[id])
         #expect(machine.status == status)
-        #expect(machine.cause == "Something happened.")
+        #expect(machine.cause == .foreign("Something happened."))
         #expect(machine.intent == .stopped)
         #expect(machine.placement == nil)
         #expect(scene.state.tasks[task]?.state == .failed)
-        #expect(scene.state.tasks[task]?.cause == "Something happened.")
+        #expect(scene.state.tasks[task]?.cause == .foreign("Something happened."))
         #expect(scene.state.reservations(on: PoolScene.one) == ServerReservations())
     }
 
@@ -186,10 +184,11 @@ struct ObservationTests {
         var scene = try PoolScene()
         let id = try scene.createMachine()
         try scene.start(id)
-        scene.observe(id, .stopped(.startFailed, cause: "The start failed."))
+        scene.observe(id, .stopped(.startFailed, cause: .foreign("The start failed.")))
         try scene.start(id)
 
-        expectRefused(scene.observe(id, .stopped(.crashed, cause: "It crashed."), epoch: PlacementEpoch(epoch)), .staleObservation)
+        expectRefused(
+            scene.observe(id, .stopped(.crashed, cause: .foreign("It crashed.")), epoch: PlacementEpoch(epoch)), .staleObservation)
         expectRefused(scene.observe(id, .running, epoch: PlacementEpoch(epoch)), .staleObservation)
         #expect(scene.state.machines[id]?.status == .initializing)
     }
@@ -199,7 +198,7 @@ struct ObservationTests {
         var scene = try PoolScene(servers: 2)
         let id = try scene.runMachine(on: PoolScene.one)
 
-        expectRefused(scene.observe(id, .stopped(.crashed, cause: "It crashed."), by: PoolScene.two), .staleObservation)
+        expectRefused(scene.observe(id, .stopped(.crashed, cause: .foreign("It crashed.")), by: PoolScene.two), .staleObservation)
         #expect(scene.state.machines[id]?.status == .running)
     }
 
@@ -209,9 +208,9 @@ struct ObservationTests {
         let id = try scene.createMachine()
         try scene.start(id)
 
-        scene.observe(id, .stopped(.startFailed, cause: String(repeating: "x", count: 100_000)))
+        scene.observe(id, .stopped(.startFailed, cause: .foreign(String(repeating: "x", count: 100_000))))
 
-        #expect(scene.state.machines[id]?.cause.utf8.count == PoolLimits.causeBytes)
+        #expect(scene.state.machines[id]?.cause["text"] == .text(String(repeating: "x", count: PoolLimits.causeBytes)))
     }
 
     @Test("a reset clears an Error, and changes no other status")
@@ -222,19 +221,19 @@ struct ObservationTests {
         #expect(scene.state.machines[id]?.status == .poweredOff)
         try scene.start(id)
         expectRefused(scene.apply(.resetMachineStatus(id)), .machineStateForbids)
-        scene.observe(id, .stopped(.crashed, cause: "The guest crashed."))
+        scene.observe(id, .stopped(.crashed, cause: .foreign("The guest crashed.")))
 
         #expect(scene.apply(.resetMachineStatus(id)) == .done(.none))
 
         #expect(scene.state.machines[id]?.status == .poweredOff)
-        #expect(scene.state.machines[id]?.cause == "")
+        #expect(scene.state.machines[id]?.cause == .empty)
     }
 
     @Test("a machine in Error may be started again")
     func startsFromError() throws {
         var scene = try PoolScene()
         let id = try scene.runMachine(on: PoolScene.one)
-        scene.observe(id, .stopped(.crashed, cause: "The guest crashed."))
+        scene.observe(id, .stopped(.crashed, cause: .foreign("The guest crashed.")))
 
         try scene.start(id)
 

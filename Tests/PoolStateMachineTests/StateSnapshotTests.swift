@@ -37,7 +37,7 @@ struct StateSnapshotTests {
         let stopped = PoolEntry(
             command: .observed(
                 VirtualMachineID(1), server: PoolScene.one, session: SessionNumber(1), epoch: PlacementEpoch(1),
-                .stopped(.crashed, cause: "It crashed.")), principal: .server(PoolScene.one), proposedAt: original.poolTime)
+                .stopped(.crashed, cause: .foreign("It crashed."))), principal: .server(PoolScene.one), proposedAt: original.poolTime)
         let one = original.apply(stopped, at: original.appliedIndex.next)
         let other = restored.apply(stopped, at: restored.appliedIndex.next)
         #expect(one == other)

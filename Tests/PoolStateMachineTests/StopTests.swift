@@ -15,7 +15,7 @@ struct StopTests {
         #expect(scene.state.machines[id]?.shutdownMode == .ask)
         #expect(scene.state.machines[id]?.placement != nil)
         #expect(scene.state.tasks[task]?.state == .running)
-        scene.observe(id, .stopped(.requested, cause: "The virtual machine was stopped as requested."))
+        scene.observe(id, .stopped(.requested, cause: .foreign("The virtual machine was stopped as requested.")))
 
         #expect(scene.state.machines[id]?.status == .poweredOff)
         #expect(scene.state.machines[id]?.placement == nil)
@@ -64,7 +64,7 @@ struct StopTests {
         let forced = scene.apply(.stopMachine(id, force: true))
 
         #expect(asked?.shutdownMode == .askThenDestroy(after: .seconds(60)))
-        #expect(scene.state.events.events.contains { $0.text.contains("If the guest has not shut down after 60 s, it will be") })
+        #expect(scene.state.events.events.contains { $0.message.includes(.willShutDownWithTimeout(seconds: 60)) })
         #expect(again == outcome)
         #expect(forced != outcome)
         #expect(scene.state.machines[id]?.shutdownMode == .destroy)
@@ -95,9 +95,9 @@ struct StopTests {
             let silent = scene.state.tasks[task]
             scene.open(PoolScene.two)
 
-            #expect(silent?.state == .running && silent?.cause.contains("before it had reported the result of the stop") == true)
-            #expect(silent?.cause.contains("ovm server declare-dead beta") == true)
-            #expect(scene.state.tasks[task]?.cause == "Server beta is reachable again, so the task continues.")
+            #expect(silent?.state == .running && silent?.cause.includes(.taskInterrupted(operation: "stop")) == true)
+            #expect(silent?.cause.includes(.startAgentOrDeclareDead(server: "beta")) == true)
+            #expect(scene.state.tasks[task]?.cause == .taskContinues(server: "beta"))
         }
     }
 
@@ -112,7 +112,7 @@ struct StopTests {
         #expect(scene.state.machines[id]?.status == .unknown)
         #expect(scene.state.machines[id]?.intent == .stopped)
         #expect(scene.state.tasks[task]?.state == .waiting)
-        #expect(scene.state.tasks[task]?.cause.contains("alpha") == true)
+        #expect(scene.state.tasks[task]?.cause["server"] == .text("alpha"))
     }
 
     @Test("a stop during a start ends the task of the start, but not the placement")
@@ -126,7 +126,7 @@ struct StopTests {
         #expect(scene.state.tasks[start]?.state == .cancelled)
         #expect(scene.state.tasks[stop]?.state == .running)
         #expect(scene.state.machines[id]?.placement != nil)
-        scene.observe(id, .stopped(.requested, cause: "The virtual machine was stopped as requested."))
+        scene.observe(id, .stopped(.requested, cause: .foreign("The virtual machine was stopped as requested.")))
         #expect(scene.state.tasks[stop]?.state == .done)
     }
 
@@ -141,7 +141,7 @@ struct StopTests {
         #expect(scene.state.machines[id]?.intent == .stopped)
         #expect(scene.state.machines[id]?.shutdownMode == .destroy)
         expectRefused(scene.apply(.startMachine(id)), .machineStateForbids)
-        scene.observe(id, .stopped(.requested, cause: "The virtual machine was stopped as requested."))
+        scene.observe(id, .stopped(.requested, cause: .foreign("The virtual machine was stopped as requested.")))
 
         #expect(scene.state.machines[id]?.status == .poweredOff)
         try scene.start(id)
@@ -186,7 +186,7 @@ struct StopTests {
         var ended: [TaskID] = []
         for _ in 0..<1_005 {
             ended.append(try scene.start(id))
-            scene.observe(id, .stopped(.startFailed, cause: "The start failed."))
+            scene.observe(id, .stopped(.startFailed, cause: .foreign("The start failed.")))
         }
 
         #expect(scene.state.tasks.count == 1_001)

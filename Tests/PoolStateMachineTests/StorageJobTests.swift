@@ -65,9 +65,11 @@ struct StorageJobTests {
         let waiting = try pool.task(task)
         pool.scene.apply(.maintenance(server: Self.two, isOn: false))
 
-        #expect(waiting.state == .waiting && waiting.cause.contains("the role `utility` and can access repository \"main\""))
+        #expect(waiting.state == .waiting && waiting.cause.includes(.waitingForRepositoryAccess(repositories: ["main"])))
         #expect(try job(task, in: pool).server == Self.two && job(task, in: pool).attempt == 1)
-        #expect(try pool.task(task).state == .running && pool.task(task).cause == "Server beta is creating disk \"data\".")
+        let disk = Message.namedVolume(kind: VolumeKind.disk, volume: "data")
+        #expect(
+            try pool.task(task).state == .running && pool.task(task).cause == .serverWorksOn(server: "beta", work: "create", object: disk))
     }
 
     @Test("a job also begins when a server reports the repository, opens a session or is reachable again")
@@ -106,8 +108,8 @@ struct StorageJobTests {
         let heard = try pool.task(task)
         let done = pool.scene.report(task, .done(StorageFindings()), by: Self.one, attempt: 1)
 
-        #expect(kept == before && silent.state == .running && silent.cause.contains("ovm server declare-dead alpha"))
-        #expect(heard.cause == "Server alpha is creating disk \"data\".")
+        #expect(kept == before && silent.state == .running && silent.cause.includes(.startAgentOrDeclareDead(server: "alpha")))
+        #expect(heard.cause.includes(.serverWorksOn(server: "alpha", work: "create")) && heard.cause.includes(.namedVolume(volume: "data")))
         #expect(try done == .done(.none) && pool.volume("data").state == .ready)
     }
 
@@ -163,7 +165,7 @@ struct StorageJobTests {
         pool.scene.apply(.released(server: Self.two, session: SessionNumber(1)), by: .server(Self.two))
         pool.scene.apply(.removeServer(Self.two))
 
-        #expect(try pool.task(preparation).state == .failed && pool.task(preparation).cause.contains("was removed from the pool"))
+        #expect(try pool.task(preparation).state == .failed && pool.task(preparation).cause.includes(.serverRemovedBeforePreparing))
         #expect(before == [Self.one, Self.one, Self.two])
         #expect(try others.map { try job($0, in: pool).server } == [Self.one, Self.one, Self.one])
         #expect(pool.scene.state.repositories.count == 1 && pool.scene.state.inconsistency == nil)
@@ -206,9 +208,9 @@ struct StorageJobTests {
         let task = try pool.scene.task(pool.scene.apply(.volume(try StorageScene.reference("data"), .delete)))
 
         expectRefused(pool.scene.apply(.cancelTask(task)), .taskNotCancellable)
-        pool.scene.report(task, .failed(cause: "The storage does not answer. Try again later."))
+        pool.scene.report(task, .failed(cause: .foreign("The storage does not answer. Try again later.")))
 
-        #expect(try pool.volume("data").state == .failed(cause: "The storage does not answer. Try again later."))
+        #expect(try pool.volume("data").state == .failed(cause: .foreign("The storage does not answer. Try again later.")))
         _ = try pool.scene.task(pool.scene.apply(.volume(try StorageScene.reference("data"), .delete)))
     }
 }

@@ -42,7 +42,7 @@ struct StorageSightTests {
         let taken = scene.pool.scene.apply(.createVolume(try StorageScene.volume("data")), by: scene.leo)
         expectRefused(taken, .volumeNameTaken)
         guard case .refused(let refusal) = taken else { return }
-        #expect(refusal.message == "The name \"data\" is taken in this pool. Choose another name.")
+        #expect(refusal.message == .nameIsTaken(name: "data"))
     }
 
     @Test("a user may name the path of an own volume in a vm.cfg, and of no other one")
@@ -65,7 +65,7 @@ struct StorageSightTests {
             let outcome = try scene.attach(MachineDisk(path), "foreign", by: scene.leo)
             expectRefused(outcome, .administratorNeeded)
             // The disk is already in the released folder, so that advice would lead nowhere.
-            if case .refused(let refusal) = outcome { #expect(!refusal.message.contains("Use a disk in"), "\(refusal.message)") }
+            if case .refused(let refusal) = outcome { #expect(!refusal.message.includes(.useAllowedPath)) }
         }
         guard case .done(.machine) = try scene.attach(MachineDisk("/repo/other.img"), "free", by: scene.leo) else {
             return #expect(Bool(false))
@@ -123,7 +123,7 @@ struct StorageSightTests {
         scene.pool.scene.report(task, .done(StorageFindings()))
 
         let requested = try #require(scene.pool.scene.state.events.events.dropLast().last(where: { $0.object == "data" }))
-        #expect(requested.principal == scene.sara.description && requested.text.contains("is being deleted"))
+        #expect(requested.principal == scene.sara && requested.message.includes(.volumeBeingDeleted))
         expectRefused(foreign, .taskNotFound)
         #expect(scene.view(scene.sara).task(task)?.state == .done && scene.view(scene.leo).task(task) == nil)
         let deleted = try #require(scene.pool.scene.state.events.events.last)

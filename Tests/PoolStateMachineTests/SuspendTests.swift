@@ -22,7 +22,7 @@ struct SuspendTests {
             guard isDone else { return }
             scene.apply(.suspendMachine(id))
             scene.observe(id, .suspended)
-            scene.observe(id, .stopped(.requested, cause: "Its memory is in its saved state."))
+            scene.observe(id, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
         }
 
         var machine: VirtualMachine { get throws { try #require(scene.state.machines[id]) } }
@@ -36,7 +36,8 @@ struct SuspendTests {
         mutating func removed(_ failure: String? = nil, epoch: UInt64 = 1) -> CommandOutcome {
             let session = scene.state.servers[PoolScene.two]?.session ?? .none
             return scene.apply(
-                .savedStateRemoved(id, server: PoolScene.two, session: session, epoch: PlacementEpoch(epoch), failure: failure),
+                .savedStateRemoved(
+                    id, server: PoolScene.two, session: session, epoch: PlacementEpoch(epoch), failure: failure.map(Message.foreign)),
                 by: .server(PoolScene.two))
         }
     }
@@ -49,7 +50,7 @@ struct SuspendTests {
         let asked = try pool.machine
         pool.scene.observe(pool.id, .suspended)
         let written = try pool.machine
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "Its memory is in its saved state."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
         let suspended = try pool.machine
         let free = pool.scene.state.reservations(on: PoolScene.two).memory
         let resume = try pool.task(.resumeMachine(pool.id))
@@ -79,8 +80,8 @@ struct SuspendTests {
         _ = try pool.task(.resumeMachine(pool.id))
 
         #expect(decision.chosen == PoolScene.two)
-        let words = "cannot read the machine's saved memory, which is on the local disk of server beta"
-        let refusals = decision.verdicts.compactMap { verdict -> String? in
+        let words = Message.cannotReadSavedState(server: "beta")
+        let refusals = decision.verdicts.compactMap { verdict -> Message? in
             if case .refused(let refusal) = verdict.finding { refusal.message } else { nil }
         }
         #expect(refusals == [words, words])
@@ -111,7 +112,7 @@ struct SuspendTests {
         for outcome in [start, stop, patient] {
             expectRefused(outcome, .machineStateForbids)
             guard case .refused(let refusal) = outcome else { continue }
-            #expect(refusal.message.contains("Resume it (`ovm vm resume ") && refusal.message.contains("--force`)."))
+            #expect(refusal.message.includes(.wouldDiscardSavedState) && refusal.message["busy"] == nil)
         }
         expectRefused(change, .machineStateForbids)
         #expect(try pool.machine.status == .suspended)
@@ -132,7 +133,7 @@ struct SuspendTests {
         expectRefused(other, .staleObservation)
         #expect(removed == .done(.none) && pool.state(of: task) == .done)
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.savedState == nil && machine.cause.contains("Its saved memory was deleted"))
+        #expect(machine.status == .poweredOff && machine.savedState == nil && machine.cause.includes(.savedStateWasDeleted))
         expectRefused(pool.removed(), .staleObservation)
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -146,8 +147,7 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.savedState == nil && pool.state(of: task) == .done)
-        #expect(
-            machine.cause.contains("saved memory could not be deleted from the shared storage /OVS, because server beta is unreachable"))
+        #expect(machine.cause.includes(.savedStateOutOfReach(storage: Message.sharedStorage(path: "/OVS"), server: "beta")))
     }
 
     /// The requests that can replace a task that waits for a stopped agent.
@@ -188,10 +188,8 @@ struct SuspendTests {
 
         let machine = try pool.machine
         #expect(machine.status == .poweredOff && machine.savedState == nil && pool.state(of: task) == .done)
-        #expect(
-            machine.cause.contains(
-                "The file with its saved memory might still be on the shared storage /OVS. "
-                    + "Server beta was removed from the pool before it could delete that file."))
+        let storage = Message.sharedStorage(path: "/OVS")
+        #expect(machine.cause.includes(.savedStateMayRemain(storage: storage, server: "beta", event: Message.wasRemovedFromPool)))
         #expect(pool.scene.state.inconsistency == nil)
     }
 
@@ -204,7 +202,7 @@ struct SuspendTests {
             var pool = try Suspended()
             let savedState = try pool.machine.savedState
             let task = try pool.task(.resumeMachine(pool.id))
-            pool.scene.observe(pool.id, .stopped(reason, cause: "It ended."))
+            pool.scene.observe(pool.id, .stopped(reason, cause: .foreign("It ended.")))
 
             let machine = try pool.machine
             #expect(machine.status == status && machine.savedState == (status == .suspended ? savedState : nil), "\(reason)")
@@ -214,7 +212,7 @@ struct SuspendTests {
         var pool = try Suspended()
         let task = try pool.task(.resumeMachine(pool.id))
         pool.scene.apply(.cancelTask(task))
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "The start was cancelled. The virtual machine is not running."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: .foreign("The start was cancelled. The virtual machine is not running.")))
         #expect(try pool.machine.status == .suspended && pool.machine.savedStatePhase == .whole)
     }
 
@@ -227,7 +225,7 @@ struct SuspendTests {
         pool.scene.open(server, boot: 9)
 
         let machine = try pool.machine
-        #expect(machine.status == .poweredOff && machine.savedState == nil && machine.cause.contains("the next start will boot the guest"))
+        #expect(machine.status == .poweredOff && machine.savedState == nil && machine.cause.includes(.savedStateLostInResume))
         _ = try pool.scene.start(pool.id)
         #expect(try pool.machine.placement?.savedState == nil)
     }
@@ -250,7 +248,7 @@ struct SuspendTests {
     func fails() throws {
         var pool = try Suspended(isDone: false)
         let task = try pool.task(.suspendMachine(pool.id))
-        pool.scene.observe(pool.id, .failed(task, cause: "The disk is full."))
+        pool.scene.observe(pool.id, .failed(task, cause: .foreign("The disk is full.")))
         let failed = try pool.machine
         pool.scene.apply(.released(server: PoolScene.two, session: SessionNumber(1)), by: .server(PoolScene.two))
         let waiting = try pool.task(.suspendMachine(pool.id))
@@ -261,10 +259,10 @@ struct SuspendTests {
         pool.scene.observe(pool.id, .ended(.crashed, isTooSoon: false))
 
         #expect(failed.status == .running && failed.intent == .running && failed.savedState == nil)
-        #expect(failed.cause == "The suspend failed. The disk is full.")
+        #expect(failed.cause == .operationFailed(operation: "suspend", cause: Message.foreign("The disk is full.")))
         #expect(cancelled == .done(.none) && pool.state(of: waiting) == .cancelled)
         #expect(try pool.machine.savedState == nil && pool.machine.task == nil)
-        pool.scene.observe(pool.id, .stopped(.crashed, cause: "The guest crashed."))
+        pool.scene.observe(pool.id, .stopped(.crashed, cause: .foreign("The guest crashed.")))
         #expect(try pool.machine.status == .error)
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -277,7 +275,7 @@ struct SuspendTests {
 
         let task = try pool.task(.stopMachine(pool.id, force: true))
         if !isResuming { pool.scene.observe(pool.id, .suspended) }
-        pool.scene.observe(pool.id, .stopped(.requested, cause: "The virtual machine was stopped as requested."))
+        pool.scene.observe(pool.id, .stopped(.requested, cause: .foreign("The virtual machine was stopped as requested.")))
         let removing = try pool.machine
         _ = pool.removed()
 

@@ -37,8 +37,9 @@ struct TimeTests {
         #expect(stuck.milliseconds > scene.clock + Self.year / 2)
         #expect(corrected.milliseconds == scene.clock - 1 && scene.state.poolTime.milliseconds == scene.clock)
         let event = scene.state.events.events.last { $0.kind == "time-corrected" }
-        #expect(event?.principal == "operator root" && event?.reason == "NTP" && event?.time == corrected)
-        #expect(event?.text.hasPrefix("The pool's internal clock was 364 days ahead") == true, "\(event?.text ?? "")")
+        #expect(event?.principal == PoolScene.root && event?.reason == "NTP" && event?.time == corrected)
+        let seconds: Int64 = if case .number(let seconds)? = event?.message["seconds"] { seconds } else { 0 }
+        #expect(event?.message.code == Message.poolClockCorrected.code && seconds / 86_400 == 364)
         #expect(scene.state.settings == PoolSettings())
         #expect(scene.state.inconsistency == nil)
     }

@@ -21,7 +21,8 @@ struct UnmanagedDomainTests {
 
         expectRefused(refused, .machineSeenOutside)
         guard case .refused(let refusal) = refused else { return }
-        #expect(refusal.message.contains("domain 7") && refusal.message.contains("beta") && refusal.message.contains("xl shutdown 7"))
+        #expect(refusal.message.includes(.instanceOutside(domain: 7, server: "beta")))
+        #expect(refusal.message.includes(.shutDownInstanceOnServer(domain: 7, server: "beta")))
         #expect(sightings.map(\.domain) == [7])
         #expect(Self.kinds(scene) == ["vm-seen-outside", "vm-gone-outside"])
         #expect(scene.state.sightings(of: machine).isEmpty)
@@ -83,12 +84,12 @@ struct UnmanagedDomainTests {
         scene.see([UnmanagedDomain(machine: machine, domain: 7)], by: PoolScene.two)
 
         scene.observe(machine, .ended(.rebootedItself, isTooSoon: false))
-        scene.observe(machine, .stopped(.rebootedItself, cause: "The guest asked for a reboot."))
+        scene.observe(machine, .stopped(.rebootedItself, cause: .foreign("The guest asked for a reboot.")))
 
         let ended = try #require(scene.state.machines[machine])
         #expect(ended.placement == nil)
         #expect(ended.status == .error)
-        #expect(ended.cause.contains("did not restart the machine") && ended.cause.contains("beta"))
+        #expect(ended.cause.includes(.notRestarted) && ended.cause.includes(.instanceOutside(server: "beta")))
     }
 
     @Test("an unmanaged domain stays listed while its server is lost or its agent restarts, until a new report or a new boot")

@@ -1,11 +1,12 @@
+import PoolMessages
 import PoolModel
 import PoolStateMachine
 import Testing
 
 @Suite("Volumes")
 struct VolumeTests {
-    private static func message(_ outcome: CommandOutcome) -> String {
-        if case .refused(let refusal) = outcome { refusal.message } else { "" }
+    private static func message(_ outcome: CommandOutcome) -> Message {
+        if case .refused(let refusal) = outcome { refusal.message } else { .empty }
     }
 
     @Test("a new volume is being made until its server reports it complete")
@@ -30,14 +31,14 @@ struct VolumeTests {
         let task = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("data"))))
         let data = try StorageScene.reference("data")
 
-        pool.scene.report(task, .failed(cause: "The disk is full. Delete something."))
-        #expect(try pool.volume("data").state == .failed(cause: "The disk is full. Delete something."))
+        pool.scene.report(task, .failed(cause: .foreign("The disk is full. Delete something.")))
+        #expect(try pool.volume("data").state == .failed(cause: .foreign("The disk is full. Delete something.")))
         let resized = pool.scene.apply(.volume(data, .resize(Mebibytes(2_000))))
         let deletion = try pool.scene.task(pool.scene.apply(.volume(data, .delete)))
         pool.scene.report(deletion, .done(StorageFindings()))
 
         expectRefused(resized, .volumeStateForbids)
-        #expect(Self.message(resized).contains("`ovm disk show data` shows the error."))
+        #expect(Self.message(resized).includes(.volumeIsUnusable(volume: "data")))
         #expect(try pool.task(task).state == .failed && pool.task(deletion).state == .done)
         #expect(pool.scene.state.volumes.isEmpty && pool.scene.state.inconsistency == nil)
     }
@@ -65,11 +66,11 @@ struct VolumeTests {
         let second = pool.scene.apply(.createVolume(upload))
         let clone = VolumeOrigin.copy(of: try StorageScene.reference("small"), size: nil)
         _ = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("clone", clone))))
-        pool.scene.report(first, .failed(cause: "It failed. Try again."))
+        pool.scene.report(first, .failed(cause: .foreign("It failed. Try again.")))
 
         expectRefused(second, .storageFull)
-        let shortage = "has only 500 MiB available (2500 MiB free, minus 2000 MiB reserved for unfinished tasks)."
-        #expect(Self.message(second).contains(shortage))
+        let shortage = Message.repositoryTooFull(available: Mebibytes(500), free: Mebibytes(2_500), held: Mebibytes(2_000))
+        #expect(Self.message(second).includes(shortage))
         _ = try pool.scene.task(pool.scene.apply(.createVolume(upload)))
         #expect(pool.scene.state.inconsistency == nil)
     }
@@ -89,7 +90,7 @@ struct VolumeTests {
         let grown = pool.scene.apply(.volume(try StorageScene.reference("two"), .resize(Mebibytes(1_501))), by: sara)
 
         expectRefused(third, .quotaExceeded)
-        #expect(Self.message(third).contains("`ovm group set shop --disk 3500M`"))
+        #expect(Self.message(third).includes(.diskQuotaExceeded(group: "shop", mebibytes: 3_500)))
         expectRefused(grown, .quotaExceeded)
         #expect(pool.scene.state.volumes.size(of: shop) == Mebibytes(2_500))
         expectRefused(pool.scene.apply(.group(.numbered(shop), .delete)), .groupInUse)
@@ -130,7 +131,7 @@ struct VolumeTests {
         let task = try pool.scene.task(pool.scene.apply(.createVolume(try StorageScene.volume("disk", try origin("m.vmdk")))))
 
         expectRefused(wrong, .invalidValue)
-        #expect(Self.message(wrong).contains("m.vmdk"))
+        #expect(Self.message(wrong).includes(.packageLacksImage(images: ["m.vmdk"])))
         let disk = try pool.volume("disk")
         #expect(disk.size == Mebibytes(700))
         #expect(pool.scene.state.storageJobs[task]?.subject == .make(disk.id, .imported(from: .numbered(package.id), member: "m.vmdk")))
@@ -207,8 +208,8 @@ struct VolumeTests {
         pool.scene.apply(.volume(try StorageScene.reference("data"), .resize(Mebibytes(1_500))))
 
         let event = try #require(pool.scene.state.events.events.last)
-        #expect(event.text == "Disk \"data\" is being resized to 1500 MiB.")
-        #expect(event.principal == PoolScene.root.description)
+        #expect(event.message == .volumeBeingResized(kind: VolumeKind.disk, volume: "data", size: Mebibytes(1_500)))
+        #expect(event.principal == PoolScene.root)
     }
 
     @Test("a volume is not deleted while a machine has it, running or not")
@@ -227,8 +228,8 @@ struct VolumeTests {
         pool.scene.apply(.deleteMachine(second))
 
         expectRefused(used, .volumeInUse)
-        #expect(Self.message(used).contains("virtual machine web uses it"))
-        #expect(Self.message(shared).contains("2 virtual machines use it (web, shop)"))
+        #expect(Self.message(used).includes(.usedByMachine(vm: "web")))
+        #expect(Self.message(shared).includes(.usedByMachines(count: 2, vms: ["web", "shop"])))
         _ = try pool.scene.task(pool.scene.apply(.volume(data, .delete)))
     }
 
@@ -240,7 +241,7 @@ struct VolumeTests {
 
         let used = pool.scene.apply(.volume(try StorageScene.reference(name), .delete))
 
-        #expect(Self.message(used).hasSuffix("`ovm vm disk detach web \(argument)`."))
+        #expect(Self.message(used).wording.remedy?.commandLine.hasSuffix("`ovm vm disk detach web \(argument)`.") == true)
     }
 
     @Test("a caller that has not seen the newest change of a volume is refused")

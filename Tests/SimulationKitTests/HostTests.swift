@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import PoolModel
 import PoolStateMachine
@@ -77,7 +78,7 @@ import Testing
 
         #expect(server.host.domainReports.map(\.state) == [.paused])
         let cause = try scene.machine("vm0").cause
-        #expect(cause.contains("An attempt to start the guest failed, because the server's agent exited or lost contact with the pool."))
+        #expect(cause.includes(.startWasInterrupted))
         #expect(scene.report.counts.starts == 0)
         #expect(scene.report.violations == [])
     }
@@ -140,7 +141,7 @@ import Testing
         scene.submit(.startMachine(id), to: server)
 
         scene.expect { $0.state.machines[id]?.status == .error }
-        #expect(try scene.machine("vm0").cause.contains("MiB"))
+        #expect(try scene.machine("vm0").cause.words.contains("MiB"))
         #expect(server.host.freeMemory == Mebibytes(8_192 - 512 - 7_000))
     }
 

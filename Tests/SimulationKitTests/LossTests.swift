@@ -64,7 +64,7 @@ import Testing
         scene.expect(within: 20_000) { scene in
             scene.unsettled == nil && scene.state.servers[server.id]?.isRemoved == true && scene.state.activeServers.count == 3
         }
-        #expect(try scene.machine("vm0").cause.contains("declared dead"))
+        #expect(try scene.machine("vm0").cause.includes(.wasDeclaredDead))
         scene.submit(.changeMachine(id, MachineChange(preferredServers: [])), to: try scene.theMaster())
         scene.expect { $0.state.machines[id]?.status == .running && $0.unsettled == nil }
     }

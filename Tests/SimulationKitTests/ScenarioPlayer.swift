@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import PoolModel
 import PoolStateMachine
@@ -99,7 +100,7 @@ final class ScenarioPlayer {
         switch try outcome() {
         case .done(.task(let begun)): task = begun
         case .done: if words.first == "declare-dead" { try noteDeath(of: server(Array(words.dropFirst()))) }
-        case .refused(let refusal): throw failure("the request was refused: \(refusal.message)")
+        case .refused(let refusal): throw failure("the request was refused: \(refusal.message.words)")
         }
     }
 
@@ -107,7 +108,7 @@ final class ScenarioPlayer {
         let sentence = try word(words, words.count - 1)
         try submit(try command(Array(words.dropLast())))
         guard case .refused(let refusal) = try outcome() else { throw failure("the request was not refused") }
-        guard refusal.message.contains(sentence) else { throw failure("the refusal says: \(refusal.message)") }
+        guard refusal.message.words.contains(sentence) else { throw failure("the refusal says: \(refusal.message.words)") }
     }
 
     private func command(_ words: [String]) throws -> PoolCommand {
@@ -259,12 +260,12 @@ final class ScenarioPlayer {
             guard let cause = scene.unsettled else { return "" }
             return "\(cause) The last entries: \(scene.checks.committed.suffix(4).map { "\($0.index) \($0.content)".prefix(300) })"
         case "event":
-            let texts = scene.state.events.events.map(\.text)
+            let texts = scene.state.events.events.map(\.message.words)
             return texts.contains { $0.contains(words.last ?? "") } ? "" : "the last events: \(texts.suffix(4))"
         case "task":
             guard let task, let kept = scene.state.tasks[task] else { return "there is no task" }
-            let isSo = kept.state.rawValue == (try word(words, 1)) && (words.count < 3 || kept.cause.contains(words[2]))
-            return isSo ? "" : "it is \(kept.state.rawValue): \(kept.cause)"
+            let isSo = kept.state.rawValue == (try word(words, 1)) && (words.count < 3 || kept.cause.words.contains(words[2]))
+            return isSo ? "" : "it is \(kept.state.rawValue): \(kept.cause.words)"
         case "domains":
             let count = scene.checks.serversRunning(try machine(words, 1).id).count
             return count == (try number(words, 2)) ? "" : "\(count) run"
@@ -274,7 +275,7 @@ final class ScenarioPlayer {
         case "dumps": return scene.report.counts.dumps == (try number(words, 1)) ? "" : "\(scene.report.counts.dumps) dumps"
         case "devices": return try lookAtDevices(words, in: scene)
         case "blocked":
-            let found = scene.state.blockedReason(toStarting: try machine(words, 1)) ?? "none"
+            let found = scene.state.blockedReason(toStarting: try machine(words, 1))?.words ?? "none"
             return found.contains(try word(words, 2)) ? "" : "it is: \(found)"
         case "starts": return scene.report.counts.starts == (try number(words, 1)) ? "" : "\(scene.report.counts.starts) starts"
         default: return try lookAtMachine(words)
@@ -290,8 +291,8 @@ final class ScenarioPlayer {
             rest.removeLast()
             if machine.placement?.server != home { return "it is placed on \(machine.placement.map { "\($0.server)" } ?? "no server")" }
         }
-        let isSo = machine.status.rawValue == (try word(words, 1)) && rest.allSatisfy { machine.cause.contains($0) }
-        return isSo ? "" : "it is \(machine.status.rawValue): \(machine.cause)"
+        let isSo = machine.status.rawValue == (try word(words, 1)) && rest.allSatisfy { machine.cause.words.contains($0) }
+        return isSo ? "" : "it is \(machine.status.rawValue): \(machine.cause.words)"
     }
 
     // MARK: Words

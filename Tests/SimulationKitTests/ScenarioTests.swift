@@ -66,7 +66,7 @@ import Testing
 
         scene.expect { $0.state.machines[id]?.placement == nil }
         #expect(try scene.machine("vm0").status == .poweredOff)
-        #expect(try scene.machine("vm0").cause.contains("powered off or rebooted"))
+        #expect(try scene.machine("vm0").cause.includes(.wasPoweredOff))
         scene.expect { $0.unsettled == nil }
     }
 
@@ -119,7 +119,7 @@ import Testing
         scene.endGuest(of: try #require(server.runningDomains.first).domain, on: server, .crash)
 
         scene.expect { $0.state.machines[id]?.status == .error }
-        #expect(try scene.machine("vm0").cause.contains("crashed"))
+        #expect(try scene.machine("vm0").cause.includes(.guestCrashed))
         // The simulation chooses `on_crash` at random.
         let isKept = try scene.machine("vm0").requirements.endActions.onCrash == .preserve
         #expect(try (scene.machine("vm0").placement != nil) == isKept)

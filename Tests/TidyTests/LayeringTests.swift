@@ -46,7 +46,7 @@ struct LayeringTests {
         let allowed: Set<String> = [
             "ArgumentParser", "VMConfigFile", "FoundationEssentials", "NIOCore", "NIOFoundationEssentialsCompat", "NIOHTTP1", "NIOPosix",
             "NIOTLS", "SystemBasics",
-            "OpenSSLTransport", "APIClient", "APIDocuments", "PoolModel", "UnixSignals", "Glibc", "Dispatch",
+            "OpenSSLTransport", "APIClient", "APIDocuments", "PoolModel", "PoolMessages", "UnixSignals", "Glibc", "Dispatch",
             // A console is a stream here and there alike; of the agent's ports a client knows that one alone.
             "ConsoleStreams", "AgentPorts",
         ]

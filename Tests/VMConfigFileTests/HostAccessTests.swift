@@ -1,3 +1,4 @@
+import PoolModel
 import Testing
 import VMConfigFile
 
@@ -7,16 +8,17 @@ struct HostAccessTests {
         "the samples show which settings need an administrator",
         arguments: [
             ("oracle-hvm.cfg", []), ("xm-pv-pygrub.cfg", []), ("xm-hvm-windows.cfg", []),
-            ("xl-hvm.cfg", ["disk xvdb (format, target with special characters)", "cpus", "usbdevice", "vnclisten"]),
+            ("xl-hvm.cfg", [.disk("xvdb", parameters: ["format", "target"]), .key("cpus"), .key("usbdevice"), .key("vnclisten")]),
             (
                 "xl-pvh.cfg",
                 [
-                    "kernel", "ramdisk", "on_crash", "disk xvdb (target with special characters)", "vif 0 (script, vifname)",
-                    "vif 1 (mtu, vlan)", "channel", "p9",
+                    .key("kernel"), .key("ramdisk"), .key("on_crash"), .disk("xvdb", parameters: ["target"]),
+                    .interface("0", parameters: ["script", "vifname"]), .interface("1", parameters: ["mtu", "vlan"]), .key("channel"),
+                    .key("p9"),
                 ]
             ),
-        ] as [(String, [String])])
-    func readsSamples(_ sample: String, _ expected: [String]) throws {
+        ] as [(String, [HostSetting])])
+    func readsSamples(_ sample: String, _ expected: [HostSetting]) throws {
         #expect(try Samples.read(sample).settings.hostSettings == expected)
     }
 
@@ -25,7 +27,7 @@ struct HostAccessTests {
         arguments: [("grub-x86_64-xen.bin", []), ("grub-i386-xen_pvh.bin", []), ("../../../etc/shadow", ["kernel"])] as [(String, [String])]
     )
     func allowsGrub(_ file: String, _ expected: [String]) throws {
-        #expect(try configuration("kernel = '/usr/lib/grub-xen/\(file)'").settings.hostSettings == expected)
+        #expect(try configuration("kernel = '/usr/lib/grub-xen/\(file)'").settings.hostSettings == expected.map(HostSetting.key))
     }
 
     @Test("paths in the guest's disk need an administrator when they become paths of the server")
@@ -33,11 +35,11 @@ struct HostAccessTests {
         let paths = "kernel = '/vmlinuz'\nramdisk = '/initrd.img'\n"
         let former = try configuration(paths + "bootloader = 'pygrub'").settings
 
-        #expect(try configuration(paths).settings.hostSettings(addedTo: former) == ["kernel", "ramdisk"])
+        #expect(try configuration(paths).settings.hostSettings(addedTo: former) == [.key("kernel"), .key("ramdisk")])
         #expect(former.hostSettings(addedTo: former) == [])
         var hardware = former
         hardware.domainType = .hardwareVirtualized
-        #expect(hardware.hostSettings(addedTo: former) == ["kernel", "ramdisk"])
+        #expect(hardware.hostSettings(addedTo: former) == [.key("kernel"), .key("ramdisk")])
     }
 
     @Test("the settings of one device are those of its element")
@@ -47,7 +49,10 @@ struct HostAccessTests {
         ).settings
 
         let found = ["xvda", "xvdb", "xvdc", "00:16:3e:00:00:01", "00:16:3e:00:00:02"].map { settings.hostSettings(ofDevice: $0) }
-        #expect(found == [["disk xvda (format)"], [], [], ["vif 00:16:3e:00:00:01 (script)"], []])
+        let expected: [[HostSetting]] = [
+            [.disk("xvda", parameters: ["format"])], [], [], [.interface("00:16:3e:00:00:01", parameters: ["script"])], [],
+        ]
+        #expect(found == expected)
     }
 
     @Test("a long list is cut, and no name in it is long or can control a terminal")
@@ -56,7 +61,8 @@ struct HostAccessTests {
         let many = try configuration(keys.joined(separator: "\n")).settings.hostSettings
         let long = try configuration(keys.last ?? "").settings.hostSettings
 
-        #expect(many.count == 25 && many.last == "77 more")
-        #expect(long.count == 1 && (long.first?.utf8.count ?? 0) < 100)
+        #expect(many.count == 25 && many.last == .more(77))
+        let name = if case .key(let name)? = long.first { name } else { "" }
+        #expect(long.count == 1 && (1..<100).contains(name.utf8.count))
     }
 }

@@ -115,6 +115,6 @@ extension StorageOperationResult {
     /// The cause of a failure.
     var cause: String? {
         guard case .failed(let cause) = self else { return nil }
-        return cause
+        return cause["text"]?.description
     }
 }

@@ -20,7 +20,8 @@ struct AutostartRoundTripTests {
             (.startMachine(id), .master(server)),
             (
                 .observed(
-                    id, server: server, session: SessionNumber(2), epoch: PlacementEpoch(2), .stopped(.startFailed, cause: "It failed.")),
+                    id, server: server, session: SessionNumber(2), epoch: PlacementEpoch(2),
+                    .stopped(.startFailed, cause: .foreign("It failed."))),
                 .server(server)
             ),
         ]
@@ -36,7 +37,8 @@ struct AutostartRoundTripTests {
 
         let machine = try #require(restored.machines[id])
         #expect(
-            machine.awaitedStart == AwaitedStart(sharedRoots: ["/OVS"], failures: [FailedStart(server: server, cause: "It failed.")]))
+            machine.awaitedStart
+                == AwaitedStart(sharedRoots: ["/OVS"], failures: [FailedStart(server: server, cause: .foreign("It failed."))]))
         #expect(machine.autostart == AutostartSettings().changed(by: settings))
         #expect(coding.encode(restored) == coding.encode(state))
     }

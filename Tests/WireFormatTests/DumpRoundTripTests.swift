@@ -7,7 +7,7 @@ import Testing
 @Suite("Core dumps and saved states in a snapshot") struct DumpRoundTripTests {
     @Test(
         "the result of a core dump is kept in a snapshot",
-        arguments: [MachineDump.made(path: "/var/lib/xen/dump/web01.core"), .failed(cause: "The disk is full.")])
+        arguments: [MachineDump.made(path: "/var/lib/xen/dump/web01.core"), .failed(cause: .foreign("The disk is full."))])
     func roundTrips(_ dump: MachineDump) throws {
         var state = try WireRoundTripTests.busyState()
         let machine = VirtualMachineID(1)
@@ -54,7 +54,7 @@ import Testing
         _ = try apply(try word(.running))
         let writing = try apply((.suspendMachine(machine), admin))
         let whole = try apply(try word(.suspended))
-        _ = try apply(try word(.stopped(.requested, cause: "")))
+        _ = try apply(try word(.stopped(.requested, cause: .empty)))
         let taken = try apply((.resumeMachine(machine), admin))
 
         let savedState = try #require(whole.machines[machine]?.savedState)

@@ -104,7 +104,7 @@ struct StorageRoundTripTests {
         }
         for index in 1...20 as ClosedRange<UInt64> {
             let task = TaskID(random.next())
-            let states: [VolumeState] = [.making(task), .ready, .resizing(task), .deleting(task), .failed(cause: "It failed.")]
+            let states: [VolumeState] = [.making(task), .ready, .resizing(task), .deleting(task), .failed(cause: .foreign("It failed."))]
             parts.volumes.append(
                 Volume(
                     id: VolumeID(index), name: try #require(VolumeName("v\(index)")), kind: VolumeKind.allCases[Int(number(4, &random))],
@@ -126,7 +126,7 @@ struct StorageRoundTripTests {
                     id: TaskID(index), subject: steps[Int(number(4, &random))], nextSubjects: Array(steps.prefix(Int(number(4, &random)))),
                     server: number(2, &random) == 0 ? nil : ServerID(1 + number(9, &random)), attempt: Int(number(99, &random)),
                     isCancelled: number(2, &random) == 0, onlyServer: number(2, &random) == 0 ? nil : ServerID(3),
-                    failure: number(2, &random) == 0 ? nil : "It failed."))
+                    failure: number(2, &random) == 0 ? nil : .foreign("It failed.")))
         }
         parts.templates = [
             Template(

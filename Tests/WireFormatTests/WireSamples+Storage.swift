@@ -34,14 +34,14 @@ extension WireSamples {
             .createTemplate(
                 TemplateDefinition(
                     name: name, description: "ä", configuration: "name = 'web01'", requirements: requirements, volumes: definitions,
-                    group: .numbered(GroupID(4)), hostSettings: ["bootloader"])),
+                    group: .numbered(GroupID(4)), hostSettings: [.key("bootloader")])),
             .createMachine(
                 MachineDefinition(
                     name: name, uuid: uuid, configuration: "name = 'web01'", requirements: requirements, preferredServers: [],
                     volumes: definitions, startsWhenReady: true)),
             .deleteMachine(VirtualMachineID(7), withDisks: true), .serverFacts(server: ServerID(3), session: SessionNumber(5), seeingFacts),
             .group(.numbered(GroupID(4)), .setQuota(GroupQuota(disk: Mebibytes(1 << 40)))),
-            report(.done(StorageFindings())), report(.failed(cause: "The disk is full. Delete something.")), report(.cancelled),
+            report(.done(StorageFindings())), report(.failed(cause: .foreign("The disk is full. Delete something."))), report(.cancelled),
             report(.done(StorageFindings(size: Mebibytes(5), digest: try digest(9), identity: uuid, contents: contents))),
         ] + definitions.map { .createVolume($0) }
     }

@@ -86,7 +86,8 @@ enum WireSamples {
             .stopMachine(machine, force: true),
             .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .running),
             .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .paused),
-            .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .stopped(.crashed, cause: "It crashed.")),
+            .observed(
+                machine, server: server, session: session, epoch: PlacementEpoch(2), .stopped(.crashed, cause: .foreign("It crashed."))),
             .resetMachineStatus(machine),
             .cancelTask(TaskID(11)),
             .putTag(machine, key: tag, value: "ä \u{1F642}"),
@@ -100,8 +101,10 @@ enum WireSamples {
             .unpauseMachine(machine),
             .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .ended(.rebootedItself, isTooSoon: true)),
             .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .resized),
-            .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .failed(TaskID(11), cause: "It failed.")),
-            .observed(machine, server: server, session: session, epoch: PlacementEpoch(2), .waiting(TaskID(11), cause: "It is silent.")),
+            .observed(
+                machine, server: server, session: session, epoch: PlacementEpoch(2), .failed(TaskID(11), cause: .foreign("It failed."))),
+            .observed(
+                machine, server: server, session: session, epoch: PlacementEpoch(2), .waiting(TaskID(11), cause: .foreign("It is silent."))),
             .createRule(
                 RuleDefinition(
                     name: try #require(RuleName("spread-web")), kind: .antiAffinity, strength: .soft, machines: [name],
@@ -193,13 +196,14 @@ enum WireSamples {
                 .dumped(.made(path: "/var/lib/xen/dump/web01.core"))),
             .observed(
                 VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2),
-                .dumped(.failed(cause: "The disk is full."))),
+                .dumped(.failed(cause: .foreign("The disk is full.")))),
             .suspendMachine(VirtualMachineID(7)),
             .resumeMachine(VirtualMachineID(7)),
             .observed(VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), .suspended),
             .savedStateRemoved(VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), failure: nil),
             .savedStateRemoved(
-                VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2), failure: "It is read-only."),
+                VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(2),
+                failure: .foreign("It is read-only.")),
             .openConsole(VirtualMachineID(7), epoch: PlacementEpoch(3), .text),
             .openConsole(VirtualMachineID(7), epoch: PlacementEpoch(3), .display),
             .openConsole(VirtualMachineID(7), epoch: PlacementEpoch(3), .log),
@@ -212,9 +216,9 @@ enum WireSamples {
                 VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(3), .received),
             .migrationReported(
                 VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(3),
-                .failed(cause: "The connection broke.")),
+                .failed(cause: .foreign("The connection broke."))),
             .leftoverGone(VirtualMachineID(7), server: server, session: SessionNumber(5), epoch: PlacementEpoch(3)),
-            .sessionBlocked(server: server, session: SessionNumber(5), blockedReason: "A service is on. Switch it off."),
+            .sessionBlocked(server: server, session: SessionNumber(5), blockedReason: .foreign("A service is on. Switch it off.")),
             .createAccount(
                 AccountDefinition(
                     name: "prometheus", role: .monitor, token: try digest(2), certificateKey: try digest(6), lifetimeMilliseconds: 60_000)),
@@ -248,7 +252,7 @@ enum WireSamples {
             .createMachine(
                 MachineDefinition(
                     name: name, uuid: uuid, configuration: "name = 'web01'", requirements: requirements, preferredServers: [],
-                    hostSettings: ["bootloader"])),
+                    hostSettings: [.key("bootloader")])),
             .createMachine(
                 MachineDefinition(
                     name: name, uuid: uuid, configuration: "name = 'web01'", requirements: requirements, preferredServers: [],
@@ -258,7 +262,7 @@ enum WireSamples {
                 MachineChange(
                     configuration: ConfigurationChange(
                         basis: 7, configuration: "name = 'web01'", requirements: requirements, keepsDomain: false,
-                        hostSettings: ["bootloader"]))),
+                        hostSettings: [.key("bootloader")]))),
         ]
     }
 

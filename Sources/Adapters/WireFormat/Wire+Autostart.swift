@@ -26,14 +26,14 @@ extension WireAwaitedStart {
         failures = awaited.failures.map { failure in
             .with {
                 $0.server = failure.server.number
-                $0.cause = failure.cause
+                $0.cause = WireMessage(failure.cause)
             }
         }
     }
 
     func model() throws(WireError) -> AwaitedStart {
         let failures = try failures.converted { (wire) throws(WireError) in
-            FailedStart(server: try WireField.server(wire.server, "awaited_start.server"), cause: wire.cause)
+            FailedStart(server: try WireField.server(wire.server, "awaited_start.server"), cause: try wire.cause.model())
         }
         return AwaitedStart(sharedRoots: sharedRoots, failures: failures)
     }

@@ -140,7 +140,8 @@ extension WireCommand {
         case .savedStateRemoved(let wire):
             return .savedStateRemoved(
                 VirtualMachineID(wire.machine), server: try WireField.server(wire.server, "image_removed.server"),
-                session: SessionNumber(wire.session), epoch: PlacementEpoch(wire.epoch), failure: wire.hasFailure ? wire.failure : nil)
+                session: SessionNumber(wire.session), epoch: PlacementEpoch(wire.epoch),
+                failure: wire.hasFailure ? try wire.failure.model() : nil)
         case .migrationReported(let wire):
             return .migrationReported(
                 VirtualMachineID(wire.machine), server: try WireField.server(wire.server, "migration_reported.server"),
@@ -224,7 +225,7 @@ extension WireCreateMachine {
         if let other = definition.configuredName { configuredName = other }
         if definition.autostart != AutostartSettings() { autostart = WireAutostart(definition.autostart) }
         if let reference = definition.group { group = WireField.text(reference) }
-        if let found = definition.hostSettings { hostSettings = .with { $0.settings = found } }
+        if let found = definition.hostSettings { hostSettings = WireHostSettings(found) }
         volumes = definition.volumes.map { WireCreateVolume($0) }
         startsWhenReady = definition.startsWhenReady
     }
@@ -236,7 +237,7 @@ extension WireCreateMachine {
             preferredServers: try preferredServers.converted(WireField.member),
             configuredName: hasConfiguredName ? configuredName : nil,
             autostart: hasAutostart ? try autostart.model() : AutostartSettings(), group: hasGroup ? try WireField.group(group) : nil,
-            hostSettings: hasHostSettings ? hostSettings.settings : nil,
+            hostSettings: hasHostSettings ? try hostSettings.model() : nil,
             volumes: try volumes.converted { (wire) throws(WireError) in try wire.model() }, startsWhenReady: startsWhenReady)
     }
 }
@@ -288,7 +289,7 @@ extension WireObserved {
         case .stopped(let reason, let cause):
             stopped = .with {
                 $0.reason = reason.rawValue
-                $0.cause = cause
+                $0.cause = WireMessage(cause)
             }
         case .ended(let reason, let isTooSoon): ended = WireEnded(reason, isTooSoon: isTooSoon)
         case .dumped(let dump): dumped = WireDump(dump)
@@ -306,14 +307,14 @@ extension WireObserved {
         case .paused: return .paused
         case .stopped(let stopped):
             guard let reason = MachineStopReason(rawValue: stopped.reason) else { throw .unknown("observed.stopped.reason") }
-            return .stopped(reason, cause: stopped.cause)
+            return .stopped(reason, cause: try stopped.cause.model())
         case .ended(let ended): return .ended(try ended.reasonModel(), isTooSoon: ended.isTooSoon)
         case .dumped(let dump): return .dumped(try dump.model())
         case .suspended: return .suspended
         case .resized: return .resized
         case .deviceChanged(let task): return .deviceChanged(TaskID(task))
-        case .failed(let failed): return .failed(TaskID(failed.task), cause: failed.cause)
-        case .waiting(let waiting): return .waiting(TaskID(waiting.task), cause: waiting.cause)
+        case .failed(let failed): return .failed(TaskID(failed.task), cause: try failed.cause.model())
+        case .waiting(let waiting): return .waiting(TaskID(waiting.task), cause: try waiting.cause.model())
         case nil: throw .unknown("observed.observation")
         }
     }
@@ -337,23 +338,23 @@ extension WireDump {
         self.init()
         switch dump {
         case .made(let path): self.path = path
-        case .failed(let cause): failure = cause
+        case .failed(let cause): failure = WireMessage(cause)
         }
     }
 
     func model() throws(WireError) -> MachineDump {
         switch dump {
         case .path(let path): return .made(path: path)
-        case .failure(let cause): return .failed(cause: cause)
+        case .failure(let cause): return .failed(cause: try cause.model())
         case nil: throw .unknown("dump")
         }
     }
 }
 
 extension WireOfTask {
-    init(_ task: TaskID, _ cause: String) {
+    init(_ task: TaskID, _ cause: PoolModel.Message) {
         self.init()
         self.task = task.number
-        self.cause = cause
+        self.cause = WireMessage(cause)
     }
 }

@@ -8,12 +8,12 @@ extension WireChangeConfiguration {
         configuration = change.configuration
         requirements = WireRequirements(change.requirements)
         keepsDomain = change.keepsDomain
-        if let found = change.hostSettings { hostSettings = .with { $0.settings = found } }
+        if let found = change.hostSettings { hostSettings = WireHostSettings(found) }
     }
 
     func model() throws(WireError) -> ConfigurationChange {
         ConfigurationChange(
             basis: basis, configuration: configuration, requirements: try requirements.model(), keepsDomain: keepsDomain,
-            hostSettings: hasHostSettings ? hostSettings.settings : nil)
+            hostSettings: hasHostSettings ? try hostSettings.model() : nil)
     }
 }

@@ -15,7 +15,7 @@ extension WireChangeDevice {
         interfaces = change.interfaces.map { WireInterface($0) }
         diskPaths = change.disks.map(\.path)
         diskAccess = WireField.access(of: change.disks)
-        if let found = change.hostSettings { hostSettings = .with { $0.settings = found } }
+        if let found = change.hostSettings { hostSettings = WireHostSettings(found) }
     }
 
     func model() throws(WireError) -> DeviceChange {
@@ -24,7 +24,7 @@ extension WireChangeDevice {
         return DeviceChange(
             DeviceOperation(kind, device: operation.device, element: operation.element, isForced: operation.isForced), basis: basis,
             configuration: configuration, interfaces: try interfaces.converted { (wire) throws(WireError) in try wire.model() },
-            disks: try WireField.disks(diskPaths, diskAccess), hostSettings: hasHostSettings ? hostSettings.settings : nil)
+            disks: try WireField.disks(diskPaths, diskAccess), hostSettings: hasHostSettings ? try hostSettings.model() : nil)
     }
 }
 

@@ -15,7 +15,7 @@ extension WireMachineState {
         }
         preferredServers = machine.preferredServers.map(\.number)
         phase = WireMachinePhase(machine.phase)
-        cause = machine.cause
+        cause = WireMessage(machine.cause)
         epoch = machine.epoch.number
         if let last = machine.lastServer { lastServer = last.number }
         if let account = machine.owner { owner = account.number }
@@ -38,7 +38,7 @@ extension WireMachineState {
             id: VirtualMachineID(id), try definition.model(),
             preferredServers: try WireField.servers(preferredServers, "machine.preferred_servers"))
         machine.phase = try phase.model()
-        machine.cause = cause
+        machine.cause = try cause.model()
         machine.epoch = PlacementEpoch(epoch)
         if hasLastServer { machine.lastServer = try WireField.server(lastServer, "machine.last_server") }
         if hasOwner { machine.owner = AccountID(owner) }

@@ -23,14 +23,14 @@ extension WireMigrationReported {
         self.epoch = epoch.number
         switch word {
         case .received: received = true
-        case .failed(let cause): failed = cause
+        case .failed(let cause): failed = WireMessage(cause)
         }
     }
 
     func reportModel() throws(WireError) -> MigrationReport {
         switch word {
         case .received: .received
-        case .failed(let cause): .failed(cause: cause)
+        case .failed(let cause): .failed(cause: try cause.model())
         case nil: throw .unknown("migration_reported.word")
         }
     }

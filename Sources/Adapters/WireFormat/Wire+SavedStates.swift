@@ -15,12 +15,12 @@ extension WireSavedState {
 }
 
 extension WireSavedStateRemoved {
-    init(_ machine: VirtualMachineID, _ server: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch, _ failure: String?) {
+    init(_ machine: VirtualMachineID, _ server: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch, _ failure: Message?) {
         self.init()
         self.machine = machine.number
         self.server = server.number
         self.session = session.number
         self.epoch = epoch.number
-        if let failure { self.failure = failure }
+        if let failure { self.failure = WireMessage(failure) }
     }
 }

@@ -78,7 +78,7 @@ extension WirePoolStateSnapshot {
         parts.groups = try groups.converted { (wire) throws(WireError) in try wire.model() }
         parts.tasks = try tasks.converted { (wire) throws(WireError) in try wire.model() }
         parts.endedTasks = endedTasks.map(TaskID.init)
-        parts.events = events.map(\.model)
+        parts.events = try events.converted { (wire) throws(WireError) in try wire.model() }
         parts.eventsDroppedUpTo = LogIndex(eventsDroppedUpTo)
         parts.tagEventsDroppedUpTo = LogIndex(tagEventsDroppedUpTo)
         parts.eventDigest = eventDigest
@@ -100,7 +100,7 @@ extension WireServerState {
         if let known = state.facts { facts = WireFacts(known) }
         session = state.session.number
         isSessionOpen = state.isSessionOpen
-        if let known = state.blockedReason { blockedReason = known }
+        if let known = state.blockedReason { blockedReason = WireMessage(known) }
         if let known = state.death { death = WireDeath(known) }
         if let known = state.boot { boot = WireUuid(known) }
         if let known = state.run { run = WireUuid(known) }
@@ -119,7 +119,7 @@ extension WireServerState {
         if hasFacts { state.facts = try facts.model() }
         state.session = SessionNumber(session)
         state.isSessionOpen = isSessionOpen
-        if hasBlockedReason { state.blockedReason = blockedReason }
+        if hasBlockedReason { state.blockedReason = try blockedReason.model() }
         if hasDeath { state.death = death.model }
         if hasBoot { state.boot = boot.model }
         if hasRun { state.run = run.model }
@@ -145,7 +145,7 @@ extension WireTokenState {
             $0.lifetimeMilliseconds = stored.token.lifetimeMilliseconds
         }
         expiresAtMilliseconds = stored.expiresAt.milliseconds
-        createdBy = stored.createdBy
+        createdBy = WirePrincipal(stored.createdBy)
         isRevoked = stored.isRevoked
         if let key = stored.usedBy { usedBy = Data(key.bytes) }
         server = stored.server?.number ?? 0
@@ -156,7 +156,7 @@ extension WireTokenState {
             secret: try WireField.digest(token.secret, "token.secret"), roles: try WireField.roles(token.roles, "token.roles"),
             lifetimeMilliseconds: token.lifetimeMilliseconds)
         var stored = StoredToken(
-            id: TokenID(id), token: known, expiresAt: PoolTime(milliseconds: expiresAtMilliseconds), createdBy: createdBy)
+            id: TokenID(id), token: known, expiresAt: PoolTime(milliseconds: expiresAtMilliseconds), createdBy: try createdBy.model())
         stored.isRevoked = isRevoked
         if !usedBy.isEmpty { stored.usedBy = try WireField.digest(usedBy, "token.used_by") }
         if server != 0 { stored.server = ServerID(server) }
@@ -177,21 +177,21 @@ extension WireTaskState {
         }
         machineName = task.subjectName
         if let known = task.owners { owners = WireOwners(known) }
-        principal = task.principal
+        principal = WirePrincipal(task.principal)
         startedAtMilliseconds = task.startedAt.milliseconds
         if let ended = task.endedAt { endedAtMilliseconds = ended.milliseconds }
         changedAt = task.changedAt.number
         state = task.state.rawValue
-        cause = task.cause
+        cause = WireMessage(task.cause)
     }
 
     func model() throws(WireError) -> PoolTask {
         guard let kind = PoolTaskKind(rawValue: kind), let state = PoolTaskState(rawValue: state) else { throw .unknown("task.kind") }
         return PoolTask(
             id: TaskID(id), kind: kind, subject: subjectModel, subjectName: machineName, owners: hasOwners ? owners.model : nil,
-            principal: principal,
+            principal: try principal.model(),
             startedAt: PoolTime(milliseconds: startedAtMilliseconds),
-            endedAt: hasEndedAtMilliseconds ? PoolTime(milliseconds: endedAtMilliseconds) : nil, state: state, cause: cause,
+            endedAt: hasEndedAtMilliseconds ? PoolTime(milliseconds: endedAtMilliseconds) : nil, state: state, cause: try cause.model(),
             changedAt: LogIndex(changedAt))
     }
 
@@ -211,12 +211,12 @@ extension WireEventState {
         index = event.index.number
         ordinal = Int64(event.ordinal)
         timeMilliseconds = event.time.milliseconds
-        principal = event.principal
+        principal = WirePrincipal(event.principal)
         reason = event.reason
         objectKind = event.objectKind
         object = event.object
         kind = event.kind
-        text = event.text
+        message = WireMessage(event.message)
         guard let subject = event.subject else { return }
         machine = .with {
             $0.id = subject.machine?.number ?? 0
@@ -225,13 +225,14 @@ extension WireEventState {
         }
     }
 
-    var model: PoolEvent {
+    func model() throws(WireError) -> PoolEvent {
         let subject = EventSubject(
             machine: machine.id == 0 ? nil : VirtualMachineID(machine.id), owner: machine.hasOwner ? AccountID(machine.owner) : nil,
             group: machine.hasGroup ? GroupID(machine.group) : nil)
         return PoolEvent(
-            index: LogIndex(index), ordinal: Int(ordinal), time: PoolTime(milliseconds: timeMilliseconds), principal: principal,
-            reason: reason, objectKind: objectKind, object: object, kind: kind, text: text, subject: hasMachine ? subject : nil)
+            index: LogIndex(index), ordinal: Int(ordinal), time: PoolTime(milliseconds: timeMilliseconds), principal: try principal.model(),
+            reason: reason, objectKind: objectKind, object: object, kind: kind, message: try message.model(),
+            subject: hasMachine ? subject : nil)
     }
 }
 
@@ -258,7 +259,7 @@ extension WireRequestsState {
 extension WireKeyState {
     init(_ kept: KeptIdempotencyKey) {
         self.init()
-        principal = kept.principal
+        principal = WirePrincipal(kept.principal)
         key = WireUuid(kept.key)
         request = Data(kept.request.bytes)
         outcome = WireOutcome(kept.outcome)
@@ -267,7 +268,8 @@ extension WireKeyState {
 
     func model() throws(WireError) -> KeptIdempotencyKey {
         KeptIdempotencyKey(
-            principal: principal, key: key.model, request: try WireField.digest(request, "key.request"), outcome: try outcome.model(),
+            principal: try principal.model(), key: key.model, request: try WireField.digest(request, "key.request"),
+            outcome: try outcome.model(),
             expiresAt: PoolTime(milliseconds: expiresAtMilliseconds))
     }
 }
@@ -287,7 +289,7 @@ extension WireOutcome {
         case .refused(let refusal):
             refused = .with {
                 $0.type = refusal.type.rawValue
-                $0.message = refusal.message
+                $0.message = WireMessage(refusal.message)
             }
         }
     }
@@ -304,7 +306,7 @@ extension WireOutcome {
         case .rule(let id): return .done(.rule(RuleID(id)))
         case .refused(let wire):
             guard let type = PoolRefusalType(rawValue: wire.type) else { throw .unknown("outcome.refused.type") }
-            return .refused(PoolRefusal(type, wire.message))
+            return .refused(PoolRefusal(type, try wire.message.model()))
         case nil: throw .unknown("outcome.kind")
         }
     }

@@ -244,14 +244,14 @@ extension WireCreateTemplate {
         requirements = WireRequirements(definition.requirements)
         volumes = definition.volumes.map { WireCreateVolume($0) }
         if let reference = definition.group { group = WireField.text(reference) }
-        if let found = definition.hostSettings { hostSettings = .with { $0.settings = found } }
+        if let found = definition.hostSettings { hostSettings = WireHostSettings(found) }
     }
 
     func model() throws(WireError) -> TemplateDefinition {
         TemplateDefinition(
             name: try WireField.machineName(name, "template.name"), description: description_p, configuration: configuration,
             requirements: try requirements.model(), volumes: try volumes.converted { (wire) throws(WireError) in try wire.model() },
-            group: hasGroup ? try WireField.group(group) : nil, hostSettings: hasHostSettings ? hostSettings.settings : nil)
+            group: hasGroup ? try WireField.group(group) : nil, hostSettings: hasHostSettings ? try hostSettings.model() : nil)
     }
 }
 

@@ -69,7 +69,7 @@ extension WireStorageReported {
         self.attempt = Int64(attempt)
         switch result {
         case .done(let findings): done = WireStorageFindings(findings)
-        case .failed(let cause): failed = cause
+        case .failed(let cause): failed = WireMessage(cause)
         case .cancelled: cancelled = true
         }
     }
@@ -83,7 +83,7 @@ extension WireStorageReported {
     private func resultModel() throws(WireError) -> StorageOperationResult {
         switch result {
         case .done(let findings): return .done(try findings.model())
-        case .failed(let cause): return .failed(cause: cause)
+        case .failed(let cause): return .failed(cause: try cause.model())
         case .cancelled: return .cancelled
         case nil: throw .unknown("storage_reported.result")
         }

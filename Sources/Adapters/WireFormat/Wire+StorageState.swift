@@ -73,7 +73,7 @@ extension WireVolumeState {
         case .ready: ready = true
         case .resizing(let task): resizing = task.number
         case .deleting(let task): deleting = task.number
-        case .failed(let cause): failed = cause
+        case .failed(let cause): failed = WireMessage(cause)
         }
         digest = WireField.data(volume.digest)
         if let known = volume.contents { contents = WirePackageContents(known) }
@@ -105,7 +105,7 @@ extension WireVolumeState {
         case .ready: return .ready
         case .resizing(let task): return .resizing(TaskID(task))
         case .deleting(let task): return .deleting(TaskID(task))
-        case .failed(let cause): return .failed(cause: cause)
+        case .failed(let cause): return .failed(cause: try cause.model())
         case nil: throw .unknown("volume.state")
         }
     }
@@ -180,7 +180,7 @@ extension WireStorageJobState {
         isCancelled = job.isCancelled
         isSnapshot = job.isSnapshot
         if let known = job.onlyServer { onlyServer = known.number }
-        if let known = job.failure { failure = known }
+        if let known = job.failure { failure = WireMessage(known) }
     }
 
     func model() throws(WireError) -> StorageJob {
@@ -191,7 +191,7 @@ extension WireStorageJobState {
             server: hasServer ? try WireField.server(server, "storage_job.server") : nil,
             attempt: try WireField.amount(attempt, "storage_job.attempt"), isCancelled: isCancelled,
             onlyServer: hasOnlyServer ? try WireField.server(onlyServer, "storage_job.only_server") : nil,
-            failure: hasFailure ? failure : nil)
+            failure: hasFailure ? try failure.model() : nil)
         job.isSnapshot = isSnapshot
         return job
     }

@@ -39,8 +39,8 @@ extension Agent {
                 duties.isMembershipChanging = false
                 refreshPeers(&effects)
             case .entriesLost(let index): retire(losing: index, &effects)
-            case .notice(let sentence): effects.append(.notice(.warning, sentence))
-            case .peerNotice(let server, let text): effects.append(.notice(.warning, "Server \(serverName(server)) \(text)"))
+            case .notice(let sentence): effects.append(.notice(.warning, .foreign(sentence)))
+            case .peerNotice(let server, let text): effects.append(.notice(.warning, .peerNotice(server: serverName(server), text: text)))
             }
         }
         refreshMastership(&effects)
@@ -90,12 +90,7 @@ extension Agent {
         isHalted = true
         let name = serverName(identity.server)
         effects.append(
-            .retire(
-                """
-                This server (\(name)) has lost pool data. It had stored the pool's changes up to number \(index), but some of those \
-                changes are now missing. The data directory was probably restored from an old copy. Run `ovm server remove \(name)` on \
-                another server. Then move the data directory of \(name) away, and run `ovm pool join` on \(name).
-                """))
+            .retire(.poolDataLost(server: name, index: index)))
     }
 
     private mutating func restore(_ stateSnapshot: StateSnapshot, _ effects: inout [AgentEffect]) {
@@ -106,7 +101,7 @@ extension Agent {
                     try coder.decode(stateSnapshot.data)
                 }
         } catch {
-            halt(error.ofStoredStateSnapshot.message, &effects)
+            halt(.foreign(error.ofStoredStateSnapshot.message), &effects)
             return
         }
         checkFormat(&effects)
@@ -142,11 +137,7 @@ extension Agent {
     /// Ends an agent that is older than the pool's format. It would apply later entries differently from the others.
     mutating func checkFormat(_ effects: inout [AgentEffect]) {
         if state.formatVersion > coder.newestFormat {
-            halt(
-                """
-                The pool uses data format \(state.formatVersion), but this agent supports only formats up to \
-                \(coder.newestFormat). Install the newest agent version on this server, then start the agent again.
-                """, &effects)
+            halt(.formatTooNew(formatVersion: state.formatVersion, supported: coder.newestFormat), &effects)
         }
     }
 

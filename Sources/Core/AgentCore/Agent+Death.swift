@@ -56,11 +56,6 @@ extension Agent {
         let name = { (id: ServerID) in known.servers[id]?.name.text ?? "\(id)" }
         isHalted = true
         effects.append(
-            .retire(
-                """
-                This server (\(name(identity.server))) is out of the pool, as server \(name(member)) reports. It no longer runs virtual \
-                machines of the pool. If `ovm server ls` still lists the server, run `ovm server remove \(name(identity.server))`. To use \
-                the server again, run `ovm pool join` with an empty data directory.
-                """))
+            .retire(.serverDismissed(server: name(identity.server), reporter: name(member))))
     }
 }

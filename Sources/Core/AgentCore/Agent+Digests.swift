@@ -48,25 +48,14 @@ extension Agent {
         case .differsFromMajority(let majority): haltBefore(majority, at: index, &effects)
         case .differsFromMaster(let leader):
             let name = serverName(identity.server)
-            halt(
-                """
-                The pool data on this server (\(name)) differs from the data on the master (server \(serverName(leader))), at log entry \
-                \(index). The pool cannot tell which data is correct. Save a copy of each server's data directory for analysis. To \
-                continue with the master's data, run `ovm server remove \(name)` on another server. Then, on \(name), rename the data \
-                directory and run `ovm pool join`.
-                """, &effects)
+            halt(.dataDiffersFromMaster(server: name, master: serverName(leader), index: index), &effects)
         }
     }
 
     private mutating func haltBefore(_ majority: [ServerID], at index: LogIndex, _ effects: inout [AgentEffect]) {
-        let names = majority.map { serverName($0) }.joined(separator: ", ")
+        let names = majority.map { serverName($0) }
         let name = serverName(identity.server)
-        halt(
-            """
-            This server (\(name)) has pool data that differs from the data of the majority (\(names)). The difference was found at log \
-            entry \(index). Copy this server's data directory for analysis. Then run `ovm server remove \(name)` on another server. Then, \
-            on \(name), rename the data directory and run `ovm pool join`.
-            """, &effects)
+        halt(.dataDiffersFromMajority(server: name, majority: names, index: index), &effects)
     }
 
     private mutating func noticeDifferences(of servers: [ServerID], at index: LogIndex, _ effects: inout [AgentEffect]) {
@@ -74,12 +63,7 @@ extension Agent {
             let name = serverName(server)
             effects.append(
                 .notice(
-                    .error,
-                    """
-                    Server \(name) and this server have different pool data at log entry \(index). Check `journalctl -u ovm-agent` on both \
-                    servers. The pool keeps the data of the majority. In a tie, it keeps the master's data. The agent of a server with \
-                    other data stops. That agent's journal then tells you how to repair the server.
-                    """))
+                    .error, .dataOfPeerDiffers(server: name, index: index)))
         }
     }
 }

@@ -36,11 +36,6 @@ extension Agent {
         guard disk.isWarningDue(at: now.monotonic) else { return }
         effects.append(
             .notice(
-                .warning,
-                """
-                The disk of this server takes more than \(limit.wholeNanoseconds / 1_000_000) ms for a write. On slow disks, the election \
-                of a Server Pool Master takes many seconds. Move the agent's data directory to a faster disk, or reduce the load on this \
-                disk.
-                """))
+                .warning, .diskIsSlow(milliseconds: limit.wholeNanoseconds / 1_000_000)))
     }
 }

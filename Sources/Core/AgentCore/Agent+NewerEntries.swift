@@ -34,11 +34,7 @@ extension Agent {
         unreadable = entry
         effects.append(
             .notice(
-                .error,
-                """
-                Server \(serverName(sender)) sent a log entry that this agent cannot read (entry \(entry.index)). \(entry.cause) This \
-                agent may exit soon. Install the newest agent version on this server.
-                """))
+                .error, .entryUnreadable(server: serverName(sender), index: entry.index, cause: entry.cause)))
     }
 
     /// Sends an entry to a server that asks for it, if the entry is committed. Any other entry may still be replaced, and proves nothing.
@@ -67,10 +63,6 @@ extension Agent {
         unreadable?.holders.insert(sender)
         let holders = entry.holders.union([sender])
         guard raft.configuration.isMajority(holders) else { return }
-        halt(
-            """
-            This agent is too old to read entry \(index) of the pool's log. \(entry.cause) \
-            Install the newest agent version on this server, then start the agent again.
-            """, &effects)
+        halt(.agentTooOld(index: index, cause: entry.cause), &effects)
     }
 }

@@ -42,12 +42,7 @@ extension Agent {
         guard isolation.isDue(hasLeader: raft.status.leader != nil, after: settings.isolationReport, at: now.monotonic) else { return }
         effects.append(
             .notice(
-                .warning,
-                """
-                This server (\(name)) has found no Server Pool Master for \(settings.isolationReport.components.seconds) s. Check the \
-                network between the servers. If the network works and the other servers have a master (`ovm server ls`), see "A server was \
-                down for a long time" in docs/how-to/troubleshooting.md.
-                """))
+                .warning, .noMasterFound(server: name, seconds: settings.isolationReport.components.seconds)))
     }
 
     /// Sends the member list to a server that asks for it, if that server's log is behind.

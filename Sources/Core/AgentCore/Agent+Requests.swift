@@ -12,7 +12,7 @@ extension Agent {
         guard requests.writes.count + requests.unnamed.count < settings.pendingRequests else {
             effects.append(
                 .answerWrite(
-                    client, .notTaken(cause: "too many changes are waiting on this server (limit \(settings.pendingRequests))")))
+                    client, .notTaken(cause: .tooManyChangesWaiting(limit: settings.pendingRequests))))
             return
         }
         let proposed = PoolEntry(
@@ -114,16 +114,18 @@ extension Agent {
         }
         guard mayForward(entry, sender) else {
             let name = serverName(sender)
-            let requester = if case .server(let id) = entry.principal { "server \(serverName(id))" } else { entry.principal.description }
-            let text = "Server \(name) sent a request in the name of \(requester). This is not allowed, so the request was refused."
+            let requester =
+                if case .server(let id) = entry.principal { "\(PrincipalKind.server.rawValue) \(serverName(id))" } else {
+                    entry.principal.description
+                }
+            let text = Message.requestInOtherName(server: name, requester: requester)
             effects.append(.notice(.warning, text))
             return
         }
         let size = coder.size(of: entry)
         if size > PoolLimits.entryBytes {
             // The sender checks the size too, before it forwards a command.
-            let cause = "A request from server \(serverName(sender)) was refused, because the request is too large."
-            effects.append(.notice(.warning, "\(cause) \(PoolEntry.excess(of: size)) Report this as a bug in ovm."))
+            effects.append(.notice(.warning, .forwardedRequestTooLarge(server: serverName(sender), excess: PoolEntry.excess(of: size))))
             return
         }
         let input = proposal(entry, from: sender, token: requests.makeToken(), &effects)
@@ -157,7 +159,7 @@ extension Agent {
         let entry = coder.encoded(PoolEntry(command: command, principal: principal, proposedAt: now.wall))
         let size = coder.size(of: entry)
         if size > PoolLimits.entryBytes {
-            let text = "This server cannot send a report to the pool, because the report is too large. \(PoolEntry.excess(of: size))"
+            let text = Message.reportTooLarge(excess: PoolEntry.excess(of: size))
             if !duties.wasWarnedOfSize { effects.append(.notice(.error, text)) }
             duties.wasWarnedOfSize = true
             return
@@ -179,7 +181,7 @@ extension Agent {
         case .linearizable:
             guard requests.reads.count < settings.pendingRequests else {
                 effects.append(
-                    .answerRead(client, .refused(cause: "too many queries are waiting on this server (limit \(settings.pendingRequests))")))
+                    .answerRead(client, .refused(cause: .tooManyQueriesWaiting(limit: settings.pendingRequests))))
                 return
             }
             requestReadIndex(for: client, &effects)
@@ -287,7 +289,7 @@ extension Agent {
         }
     }
 
-    private var noMasterCause: String { "the agent could not find a Server Pool Master in time" }
-    private var noSessionCause: String { session.loggedBlockedReason ?? noMasterCause }
-    private var unknownCause: String { "the Server Pool Master did not confirm the change in time, but may still apply it" }
+    private var noMasterCause: Message { .masterNotFoundInTime }
+    private var noSessionCause: Message { session.loggedBlockedReason ?? noMasterCause }
+    private var unknownCause: Message { .changeNotConfirmed }
 }

@@ -285,8 +285,8 @@ package struct Agent: Sendable {
     }
 
     /// Ends this agent's work. `sentence` has the cause, and what an operator must do.
-    mutating func halt(_ sentence: String, _ effects: inout [AgentEffect]) {
+    mutating func halt(_ message: Message, _ effects: inout [AgentEffect]) {
         isHalted = true
-        effects.append(.halt(sentence))
+        effects.append(.halt(message))
     }
 }

@@ -104,16 +104,16 @@ package enum WriteAnswer: Hashable, Sendable {
     /// The outcome of the command. This server has applied the log up to `index`.
     case outcome(CommandOutcome, index: LogIndex)
     /// The command was not proposed, because no master was found in time or too many requests wait. It is safe to send the command again.
-    case notTaken(cause: String)
+    case notTaken(cause: Message)
     /// The command was sent to the master. It may or may not be applied.
-    case unknown(cause: String)
+    case unknown(cause: Message)
 }
 
 /// The answer to a client's read.
 package enum ReadAnswer: Hashable, Sendable {
     /// The client may read the present state. `age` is the maximum age of that state for a stale read, or nil if the age is unknown.
     case ready(age: Duration?)
-    case refused(cause: String)
+    case refused(cause: Message)
 }
 
 /// Another agent to connect to.
@@ -188,11 +188,11 @@ package enum AgentEffect: Sendable {
     /// Send GOODBYE to all peers. A connection that closes after that is no sign of a crash.
     case goodbye
     /// A message for the agent's log.
-    case notice(NoticeLevel, String)
+    case notice(NoticeLevel, Message)
     /// The agent must end now, and stay down until an operator acts. The text has the cause, and what to do.
-    case halt(String)
+    case halt(Message)
     /// The agent must end now, and never start with this data directory again. The text has the cause, and what to do.
-    case retire(String)
+    case retire(Message)
     /// The stop is complete. The process may end.
     case stopped
 }

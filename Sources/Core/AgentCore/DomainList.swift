@@ -50,11 +50,7 @@ struct DomainList: Sendable {
             isSilent = true
             effects.append(
                 .notice(
-                    .error,
-                    """
-                    The agent cannot get the list of domains from the hypervisor. This server cannot start, stop or change virtual \
-                    machines without that list. Check that `xl list` works on this server.
-                    """))
+                    .error, .domainsNotListed))
         }
         if isWanted { request(&effects) }
         return found != nil

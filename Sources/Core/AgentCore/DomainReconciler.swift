@@ -58,11 +58,11 @@ struct DomainReconciler: Sendable {
     ) {
         guard let running = operations.removeValue(forKey: id) else { return }
         attempts[running.key]?.end(id, result, at: now, nextListing: list.next)
-        let name = state.machines[running.key.machine]?.name.text ?? "number \(running.key.machine)"
+        let name = state.machines[running.key.machine]?.name.text ?? running.key.machine.description
         switch result {
         case .done: break
-        case .dumped(let path): effects.append(.notice(.information, "The memory of virtual machine \(name) was dumped to \(path)."))
-        case .failed(let cause): effects.append(.notice(.warning, "An operation on virtual machine \(name) failed. \(cause)"))
+        case .dumped(let path): effects.append(.notice(.information, .memoryDumpedToFile(vm: name, path: path)))
+        case .failed(let cause): effects.append(.notice(.warning, .domainOperationFailed(vm: name, cause: cause)))
         }
         list.request(&effects)
     }
@@ -156,8 +156,8 @@ struct DomainReconciler: Sendable {
         return AgentView(
             pool: pass.identity.pool, server: pass.identity.server, session: pass.session, now: pass.now, isStopping: pass.isStopping,
             limits: pass.limits,
-            sighting: here.map { "another instance of it is running outside the pool's control (domain \($0.domain) on server \(server))" }
-                ?? state.sightingWords(of: machine.id),
+            sighting: here.map { .instanceOutside(domain: $0.domain, server: server) }
+                ?? state.sightings(of: machine.id).first?.message,
             taskCause: machine.task.flatMap { state.tasks[$0]?.cause }, allowedDiskPaths: state.settings.allowedDiskPaths)
     }
 
@@ -185,8 +185,8 @@ struct DomainReconciler: Sendable {
         let limit = pass.limits.timeout(with: attempt.operation, machine.reserved.memory)
         guard pass.now - attempt.began >= limit, operations[attempt.id]?.isSilenceLogged == false else { return }
         operations[attempt.id]?.isSilenceLogged = true
-        let silence = "After \(limit.components.seconds) s, the hypervisor still has not answered \(attempt.operation.words)."
-        effects.append(.notice(.error, "An operation on virtual machine \(machine.name) is stuck. \(silence)"))
+        effects.append(
+            .notice(.error, .domainOperationStuck(vm: machine.name, seconds: limit.components.seconds, operation: attempt.operation.kind)))
     }
 
     // MARK: A server that was declared dead
@@ -208,11 +208,7 @@ struct DomainReconciler: Sendable {
             guard keys.contains(key), isDestructionDue(key, at: now, limits) else { continue }
             effects.append(
                 .notice(
-                    .warning,
-                    """
-                    The agent is destroying domain \(domain.domain) (\(domain.name)), because this server was declared dead. The virtual \
-                    machine may now be running on another server.
-                    """))
+                    .warning, .destroyingDomainOfDeadServer(domain: domain.domain, name: domain.name)))
             var own = attempts[key] ?? Attempts()
             begin(.destroy(domain: domain.domain), for: nil, key, &own, at: now, &effects)
             attempts[key] = own

@@ -16,13 +16,10 @@ package struct DomainRestorer: Hashable, Sendable {
     }
 
     /// The reason why a server may not open a session yet, and what to do.
-    func blockedReason(on server: ServerName) -> String {
+    func blockedReason(on server: ServerName) -> Message {
         guard let switchOffCommand else {
-            return "The agent is waiting until the service \(name) has finished restoring domains."
+            return .waitingForRestorer(service: name)
         }
-        return """
-            The agent on \(server) refuses to start virtual machines while the service \(name) is enabled. That service could start a \
-            second copy of a virtual machine at boot. Run `\(switchOffCommand)` on server \(server).
-            """
+        return .restorerEnabled(server: server, service: name, command: switchOffCommand)
     }
 }

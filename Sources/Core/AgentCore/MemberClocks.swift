@@ -91,12 +91,7 @@ extension Agent {
         let difference = now.wall.seconds(after: time)
         effects.append(
             .notice(
-                .warning,
-                """
-                The clock of this server is \(abs(difference)) s \(difference > 0 ? "ahead of" : "behind") the clocks of the other voting \
-                servers. The pool therefore ignores this server's clock. \
-                Synchronize the clocks of all servers, for example with NTP.
-                """))
+                .warning, .ownClockDiffers(seconds: abs(difference), ahead: difference > 0)))
         return time
     }
 
@@ -112,11 +107,7 @@ extension Agent {
         clocks.hasWarnedOfPoolTime = true
         effects.append(
             .notice(
-                .warning,
-                """
-                The pool has its own clock, which is \(ahead) s ahead of the servers' clocks. This happened because a server's clock was \
-                once wrong. New tokens and accounts get wrong expiry dates until you run `ovm pool set --correct-time`.
-                """))
+                .warning, .poolClockAhead(seconds: ahead)))
     }
 
     /// Limits the time of an entry before this master proposes it. The time comes from the clock of the server that received the command.
@@ -131,11 +122,7 @@ extension Agent {
         if server != identity.server, duties.isClockNews(of: server, at: now.monotonic) {
             effects.append(
                 .notice(
-                    .warning,
-                    """
-                    The clock of server \(serverName(server)) is \(entry.proposedAt.seconds(after: time)) s ahead of the master's clock. \
-                    The pool uses the master's time. Synchronize both clocks, for example with NTP.
-                    """))
+                    .warning, .peerClockAhead(server: serverName(server), seconds: entry.proposedAt.seconds(after: time))))
         }
         return entry.proposed(at: time)
     }

@@ -5,34 +5,33 @@ extension PoolEntry {
     /// the entry is small enough.
     func refusal(ofSize size: Int) -> PoolRefusal? {
         guard size > PoolLimits.entryBytes else { return nil }
-        return PoolRefusal(.invalidValue, "\(command.causeOfSize) \(Self.excess(of: size)) \(command.remedyOfSize)")
+        return PoolRefusal(
+            .invalidValue, .requestTooLarge(cause: command.causeOfSize, excess: Self.excess(of: size), remedy: command.remedyOfSize))
     }
 
-    /// The size and its limit, as a sentence.
-    static func excess(of size: Int) -> String {
-        "It has \((size + 1_023) / 1_024) KiB, but the limit is \(PoolLimits.entryBytes / 1_024) KiB."
-    }
+    /// The size and its limit.
+    static func excess(of size: Int) -> Message { .sizeAndLimit(kibibytes: (size + 1_023) / 1_024, limit: PoolLimits.entryBytes / 1_024) }
 }
 
 extension PoolCommand {
     /// The first sentence for a command that is too large. It introduces what the advice names.
-    fileprivate var causeOfSize: String {
+    fileprivate var causeOfSize: Message {
         switch self {
-        case .machine(_, .putTag): "The request to set a tag is too large."
-        case .changeSettings: "The request is too large, because it lists too many paths."
-        default: "The request is too large."
+        case .machine(_, .putTag): .tagRequestTooLarge
+        case .changeSettings: .tooManyPathsInRequest
+        default: .requestIsTooLarge
         }
     }
 
     /// The advice for a command that is too large.
-    fileprivate var remedyOfSize: String {
+    fileprivate var remedyOfSize: Message {
         switch self {
-        case .createMachine, .createTemplate, .machine(_, .changeDevice): "Shorten the configuration."
-        case .machine(_, .change(let change)) where change.configuration != nil: "Shorten the configuration."
-        case .machine(_, .putTag): "Shorten the value of the tag."
-        case .createRule, .rule: "Include fewer virtual machines or tags in one request."
-        case .changeSettings: "Send fewer paths in one request."
-        default: "Shorten the longest text or list in the request."
+        case .createMachine, .createTemplate, .machine(_, .changeDevice): .shortenConfiguration
+        case .machine(_, .change(let change)) where change.configuration != nil: .shortenConfiguration
+        case .machine(_, .putTag): .shortenTagValue
+        case .createRule, .rule: .sendFewerMembers
+        case .changeSettings: .sendFewerPaths
+        default: .shortenLongestText
         }
     }
 }

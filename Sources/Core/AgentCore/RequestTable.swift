@@ -84,11 +84,7 @@ struct RequestTable: Sendable {
         guard case .refused(let refusal) = outcome, refusal.type == .alreadyAnswered else { return .outcome(outcome, index: index) }
         return .unknown(
             cause:
-                """
-                two agents use the same server name, so the pool has mixed up their requests. If you have cloned a server, switch \
-                the copy off
-                """
-        )
+                .serverNameUsedTwice)
     }
 
     /// Gives later writes higher numbers than those that the pool's state has as answered.

@@ -14,7 +14,7 @@ struct SessionKeeper: Sendable {
     /// The service that would start domains without the pool.
     var restorer: DomainRestorer?
     /// The last logged obstacle to HELLO.
-    var loggedBlockedReason: String?
+    var loggedBlockedReason: Message?
     /// The commit index at the start of this run. Nil until the leader has answered the request `startIndexToken`.
     var startIndex: LogIndex?
     var startIndexToken: RaftToken?
@@ -33,7 +33,7 @@ extension Agent {
         guard server.run == identity.run, server.isSessionOpen else { return session.isReleasing ? nil : hello(server, &effects) }
         if session.number == nil {
             session.number = server.session
-            effects.append(.notice(.information, "Server \(server.name) is connected to the pool (session \(server.session))."))
+            effects.append(.notice(.information, .sessionOpen(server: server.name, session: server.session)))
             nameWaitingWrites(&effects)
         }
         if session.isReleasing { return .released(server: identity.server, session: server.session) }
@@ -51,20 +51,11 @@ extension Agent {
             guard !raft.committedConfiguration.members.contains(identity.server) else { return false }
             // The domains that this server lost must be destroyed first. The pool accepts no later run of a removed server.
             guard !hasGivenAway else { return false }
-            halt(
-                """
-                This server (\(server.name)) was removed from the pool. To use the server again, run `ovm pool join` with an empty data \
-                directory.
-                """, &effects)
+            halt(.thisServerRemoved(server: server.name), &effects)
             return false
         }
         if server.storage != identity.storage {
-            halt(
-                """
-                The agent of server \(server.name) is using the wrong data directory. Start the agent with the directory that was created \
-                when the server joined the pool. If that directory is lost, run `ovm server remove \(server.name)` on another server. \
-                Then, on \(server.name), move the current data directory aside and run `ovm pool join`.
-                """, &effects)
+            halt(.wrongDataDirectory(server: server.name), &effects)
             return false
         }
         if !server.mayRun(on: identity.hardware) {
@@ -73,12 +64,7 @@ extension Agent {
         }
         // The pool has accepted another run of this server after this one, and ignores what this run does.
         if session.wasOpened || session.number != nil, server.run != identity.run {
-            halt(
-                """
-                This agent is stopping, because another agent has connected to the pool under the same name, \(server.name). \
-                One of the two servers is probably a copy of the other, or uses a copy of its data directory. \
-                Switch the copy off, then restart the agent on the original.
-                """, &effects)
+            halt(.otherAgentHasSameName(server: server.name), &effects)
             return false
         }
         return true
@@ -95,27 +81,23 @@ extension Agent {
     }
 
     /// The reason why this run may not open a session yet, and what to do. Nil if it may.
-    private func blockedReason(to server: Server, _ domains: [DomainReport]) -> String? {
+    private func blockedReason(to server: Server, _ domains: [DomainReport]) -> Message? {
         if state.death(ofBoot: identity.boot) != nil { return server.refusalOfDeadBoot }
         if let restorer = session.restorer { return restorer.blockedReason(on: server.name) }
         // After a boot, the pool may have started the machines on other servers. So none of its domains may exist here.
         guard server.boot != nil, server.boot != identity.boot,
             let unmanagedDomain = domains.first(where: { $0.ownership?.pool == identity.pool })
         else { return nil }
-        return """
-            After server \(server.name) was rebooted, a program other than ovm started domain \(unmanagedDomain.domain) (\(unmanagedDomain.name.prefix(80))). \
-            Only ovm may start the pool's virtual machines. Run `xl destroy \(unmanagedDomain.domain)` on that server. Then find and disable the \
-            program that started the domain.
-            """
+        return .domainStartedAtBoot(server: server.name, domain: unmanagedDomain.domain, name: unmanagedDomain.name.prefix(80))
     }
 
     /// Logs an obstacle once, and reports it to the pool.
-    private mutating func report(_ blockedReason: String, _ server: Server, _ effects: inout [AgentEffect]) -> PoolCommand? {
+    private mutating func report(_ blockedReason: Message, _ server: Server, _ effects: inout [AgentEffect]) -> PoolCommand? {
         if session.loggedBlockedReason != blockedReason {
             session.loggedBlockedReason = blockedReason
             effects.append(.notice(.error, blockedReason))
         }
-        guard server.isSessionOpen || server.blockedReason != PoolLimits.bounded(blockedReason) else { return nil }
+        guard server.isSessionOpen || server.blockedReason != blockedReason.bounded else { return nil }
         return .sessionBlocked(server: identity.server, session: server.session, blockedReason: blockedReason)
     }
 
@@ -126,12 +108,7 @@ extension Agent {
         if let restorer, let command = restorer.switchOffCommand, session.number != nil {
             effects.append(
                 .notice(
-                    .warning,
-                    """
-                    The service \(restorer.name) is enabled on this server. It could start virtual machines outside the pool's control. \
-                    Disable the service now: `\(command)`. Otherwise, the pool will stop using this server when the agent next restarts or \
-                    reconnects.
-                    """))
+                    .warning, .restorerFound(service: restorer.name, command: command)))
         }
     }
 

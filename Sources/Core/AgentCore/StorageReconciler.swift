@@ -49,7 +49,7 @@ struct StorageReconciler: Sendable {
     mutating func ended(_ attempt: StorageAttempt, _ result: StorageOperationResult, _ effects: inout [AgentEffect]) {
         guard works[attempt]?.result == nil else { return }
         works[attempt]?.result = result
-        if case .failed(let cause) = result { effects.append(.notice(.warning, "Storage task \(attempt.job) failed. \(cause)")) }
+        if case .failed(let cause) = result { effects.append(.notice(.warning, .storageTaskFailed(task: attempt.job, cause: cause))) }
     }
 
     // MARK: One pass
@@ -95,8 +95,7 @@ struct StorageReconciler: Sendable {
         guard !works.contains(where: { $0.key.job == job.id && $0.value.result == nil }) else { return }
         let attempt = job.presentAttempt
         guard let operation = state.operation(of: job) else {
-            let cause =
-                "The task cannot continue, because its repository or its source image was deleted. `ovm event ls` shows the deletion."
+            let cause = Message.sourceOfTaskDeleted
             works[attempt] = Work(phase: .other, isUpload: false, progressedAt: pass.now, result: .failed(cause: cause))
             return
         }

@@ -68,28 +68,20 @@ extension Agent {
             let name = domains.first { $0.domain == unmanagedDomain.domain }?.name ?? ""
             let machine = state.machines[unmanagedDomain.machine]
             let isPlaced = machine?.placement != nil
-            let subject = "Virtual machine \(machine?.name.text ?? "number \(unmanagedDomain.machine)")"
+
             let server = serverName(identity.server)
-            let copy = "domain \(unmanagedDomain.domain) (\(name)) on server \(server)"
-            let twice = """
-                \(subject) may be running twice, which can corrupt its disks. A copy was started outside the pool's control, as \(copy).
-                """
-            let outside = """
-                \(subject) runs outside the pool's control, as \(copy). The pool will not start the machine while that domain exists.
-                """
-            let advice = "To stop that domain, run `xl shutdown \(unmanagedDomain.domain)` on \(server)."
-            effects.append(.notice(isPlaced ? .error : .warning, "\(isPlaced ? twice : outside) \(advice)"))
+            let vm = machine?.name.text ?? unmanagedDomain.machine.description
+            effects.append(
+                isPlaced
+                    ? .notice(.error, .mayRunTwice(vm: vm, domain: unmanagedDomain.domain, name: name, server: server))
+                    : .notice(.warning, .foundUnmanagedDomain(vm: vm, domain: unmanagedDomain.domain, name: name, server: server)))
         }
         for domain in domains where domain.ownership?.pool == identity.pool && domain.state != .dying {
             guard let machine = domain.ownership?.machine, state.machines[machine] == nil else { continue }
             guard loggedDomains.insert(domain.domain).inserted else { continue }
             effects.append(
                 .notice(
-                    .warning,
-                    """
-                    Domain \(domain.domain) (\(domain.name)) belongs to a virtual machine that was deleted from the pool. \
-                    The agent does not stop this domain. If nobody needs it, run `xl destroy \(domain.domain)`.
-                    """))
+                    .warning, .domainOfDeletedMachine(domain: domain.domain, name: domain.name)))
         }
     }
 }

@@ -10,7 +10,7 @@ package import PoolModel
 /// There are four differences. A machine in Error can be edited, because that may fix the error. A machine whose domain was kept after the
 /// end of its guest can only be stopped. A machine whose memory is in a saved state, or on its way there or back, can only be stopped by
 /// force, which discards the memory. A stop also ends the wait of a machine that is off and will be started automatically.
-package enum MachineOperation: String, Hashable, Sendable, CaseIterable {
+package enum MachineOperation: String, Hashable, Sendable, CaseIterable, MessageArgument {
     case start
     case stop
     case reboot
@@ -43,24 +43,6 @@ package enum MachineOperation: String, Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// The operation after "cannot be".
-    package var participle: String {
-        switch self {
-        case .start: "started"
-        case .stop: "stopped"
-        case .reboot: "rebooted"
-        case .pause: "paused"
-        case .unpause: "unpaused"
-        case .suspend: "suspended"
-        case .resume: "resumed"
-        case .migrate: "migrated"
-        case .resize: "resized"
-        case .changeDevices: "reconfigured"
-        case .rename: "renamed"
-        case .delete: "deleted"
-        case .resetStatus: "reset to PoweredOff"
-        }
-    }
 }
 
 extension VirtualMachine {
@@ -87,61 +69,52 @@ extension VirtualMachine {
     package func require(_ operation: MachineOperation, _ servers: ServerDirectory) throws(Refused) {
         guard !allowedOperations.contains(operation) else { return }
         if operation == .start, status == .suspended { throw refusalOfImage(.start) }
-        if let state = reachedState(of: operation) {
-            throw Refused(.machineStateForbids, "Virtual machine \(name) is already \(state). No action is needed.")
+        if hasReachedState(of: operation) {
+            throw Refused(.machineStateForbids, .machineAlreadyInState(vm: name, status: status))
         }
         let server = placement.map { servers[$0.server] }
         throw Refused(
             .machineStateForbids,
-            """
-            Virtual machine \(name) cannot be \(operation.participle), because \(blockedReason(to: operation, server)). \
-            \(remedy(for: operation, server))
-            """)
+            .operationNotAllowed(
+                vm: name, operation: operation, reason: blockedReason(to: operation, server), remedy: remedy(for: operation, server)))
     }
 
     /// The state that the operation leads to, if the machine is in that state.
-    private func reachedState(of operation: MachineOperation) -> String? {
+    private func hasReachedState(of operation: MachineOperation) -> Bool {
         switch (operation, status) {
-        case (.pause, .paused): "paused"
-        case (.suspend, .suspended): "suspended"
-        case (.stop, .poweredOff): "powered off"
-        default: nil
+        case (.pause, .paused), (.suspend, .suspended), (.stop, .poweredOff): true
+        default: false
         }
     }
 
     /// The words after "because", without the last full stop.
-    private func blockedReason(to operation: MachineOperation, _ server: ServerView?) -> String {
-        guard let server else { return "it \(status.predicate)" }
+    private func blockedReason(to operation: MachineOperation, _ server: ServerView?) -> Message {
+        guard let server else { return .becauseOfStatus(status: status) }
         // The status Error allows these operations. Only the domain that was kept prevents them.
         if status == .error, [.start, .resize, .changeDevices, .rename, .delete, .resetStatus].contains(operation) {
-            return "its domain still exists on server \(server.name) after an error"
+            return .becauseDomainRemains(server: server.name)
         }
-        return "it \(status.predicate)\(whereabouts(on: server))"
+        if status == .error { return .becauseOfErrorWithDomain(status: status, server: server.name) }
+        guard status == .unknown else { return .becauseOfStatusOnServer(status: status, server: server.name) }
+        return .becauseOfUnknownStatus(status: status, server: server.name, reachable: server.isHeard)
     }
 
-    /// The words after the status, without the last full stop.
-    private func whereabouts(on server: ServerView) -> String {
-        if status == .error { return ". Its domain still exists on server \(server.name)" }
-        guard status == .unknown else { return " on server \(server.name)" }
-        return ". Server \(server.name) is " + (server.isHeard ? "reachable, but has not reported the machine's status yet" : "unreachable")
-    }
-
-    private func remedy(for operation: MachineOperation, _ server: ServerView?) -> String {
+    private func remedy(for operation: MachineOperation, _ server: ServerView?) -> Message {
         if operation == .rename || operation == .delete, status == .suspended {
-            return "Resume it (`ovm vm resume \(name)`), stop it, then try again."
+            return .resumeThenStop(vm: name)
         }
-        if operation == .resetStatus, status == .suspended { return "To run the machine again, use `ovm vm resume \(name)`." }
+        if operation == .resetStatus, status == .suspended { return .resumeToRunAgain(vm: name) }
         if let step = step(towards: operation) {
-            let verb = step.rawValue
+
             let replaced: [MachineOperation] = step == .start ? [.reboot, .unpause, .resume] : [.start, .unpause, .resume]
-            if step != .stop, replaced.contains(operation) { return "To \(verb) the machine instead, run `ovm vm \(verb) \(name)`." }
-            return "\(verb.prefix(1).uppercased())\(verb.dropFirst()) the machine first: `ovm vm \(verb) \(name)`."
+            if step != .stop, replaced.contains(operation) { return .otherOperationInstead(operation: step, vm: name) }
+            return .otherOperationFirst(operation: step, vm: name)
         }
         if status == .unknown, let server {
-            return server.isHeard ? "Check the server first: `ovm server show \(server.name)`." : server.remedyOfSilence
+            return server.isHeard ? .checkServerFirst(server: server.name) : server.remedyOfSilence
         }
-        if let task { return "Wait until the current operation is done: `ovm task watch \(task)`." }
-        return "To see the allowed operations, run `ovm vm show \(name)`."
+        if let task { return .waitForOperation(task: task) }
+        return .seeAllowedOperations(vm: name)
     }
 
     /// Returns an allowed operation that makes the wanted one possible, or has the same result. Nil if there is none.
@@ -159,6 +132,4 @@ extension VirtualMachine {
         }
     }
 
-    /// The first half of a sentence that advises to wait for the current operation.
-    var adviceToWait: String { "Wait until the current operation is done" + (task.map { " (`ovm task watch \($0)`)" } ?? "") }
 }

@@ -11,7 +11,7 @@ package struct Attempt: Sendable {
     package fileprivate(set) var ended: MonotonicInstant?
 
     /// The cause of a failure, as a sentence.
-    package var failure: String? { if case .failed(let cause) = result { cause } else { nil } }
+    package var failure: Message? { if case .failed(let cause) = result { .foreign(cause) } else { nil } }
 }
 
 /// The newest attempt of each kind of operation, for one placement of a machine.
@@ -102,28 +102,6 @@ package struct Attempts: Sendable {
     package mutating func beginCleanup(nextListing: UInt64) {
         isCleanup = true
         leastListing = nextListing
-    }
-}
-
-extension DomainOperation {
-    /// The operation in a sentence.
-    package var words: String {
-        switch self {
-        case .createPaused: "the request to build the domain"
-        case .unpause: "the request to unpause the domain"
-        case .pause: "the request to pause the domain"
-        case .shutdown: "the request to shut down the guest"
-        case .reboot: "the request to reboot the guest"
-        case .resize: "the request to resize the virtual machine"
-        case .changeDevice: "the request to change the devices"
-        case .destroy: "the request to destroy the domain"
-        case .suspend: "the request to suspend the guest"
-        case .unsuspend: "the request to resume the suspended guest"
-        case .removeSavedState: "the request to delete the saved state"
-        case .sendDomain: "the request to migrate the guest to another server"
-        case .receiveDomain: "the request to accept an incoming migration"
-        case .dumpCore: "the request to dump the guest's memory"
-        }
     }
 }
 

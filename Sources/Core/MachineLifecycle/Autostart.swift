@@ -24,27 +24,26 @@ extension VirtualMachine {
 extension MachineStep {
     /// Ends the placement of an automatic start that has failed. The machine waits for the next attempt. After the last one, its status is
     /// Error with the reason of each server.
-    mutating func failAutomaticStart(_ placement: MachinePlacement, cause: String) {
-        let short = String(decoding: cause.utf8.prefix(PoolLimits.failedStartBytes), as: UTF8.self)
+    mutating func failAutomaticStart(_ placement: MachinePlacement, cause: Message) {
+        let short = cause.shortened(toTextBytes: PoolLimits.failedStartBytes)
         machine.awaitedStart?.failures.append(FailedStart(server: placement.server, cause: short))
         let failures = machine.awaitedStart?.failures ?? []
         guard machine.awaitedStart?.isGivenUp == true else {
             return endPlacement(
                 .off(.stopped), task: .failed,
-                cause: PoolLimits.bounded("\(cause) The pool will automatically try to start the machine again.")
-            )
+                cause: .automaticStartWillRepeat(cause: cause))
         }
         if failures.allSatisfy({ $0.cause == short }) {
-            let names = Set(failures.map { servers[$0.server].name }).sorted().joined(separator: ", ")
-            let text = "The automatic start failed \(failures.count) times (on \(names)), always with this error: \"\(short)\""
-            return endPlacement(.off(.failed), task: .failed, cause: PoolLimits.bounded(text))
+            let names = Set(failures.map { servers[$0.server].name }).sorted()
+            return endPlacement(
+                .off(.failed), task: .failed, cause: .automaticStartsFailedAlike(count: failures.count, servers: names, cause: short))
         }
         // A repeated failure is listed once.
         let reasons = failures.indices.filter { !failures[..<$0].contains(failures[$0]) }
-            .map { "Error on \(servers[failures[$0].server].name): \"\(failures[$0].cause)\"" }
-            .joined(separator: " ")
+            .map { Message.errorOnServer(server: servers[failures[$0].server].name, cause: failures[$0].cause) }
+
         endPlacement(
-            .off(.failed), task: .failed, cause: PoolLimits.bounded("The automatic start failed \(failures.count) times. \(reasons)"))
+            .off(.failed), task: .failed, cause: .automaticStartsFailed(count: failures.count, errors: reasons))
     }
 }
 

@@ -5,16 +5,11 @@ extension VirtualMachine {
     /// Changes a device of a placed machine.
     package func changeDevice(_ change: DeviceChange, task: TaskID, _ servers: ServerDirectory) throws(Refused) -> MachineStep {
         if case .resize? = placement?.order?.action {
-            throw Refused(
-                .machineStateForbids,
-                """
-                The devices of virtual machine \(name) cannot be changed now, because its memory or CPUs are being changed. \
-                \(adviceToWait), then try again.
-                """)
+            throw Refused(.machineStateForbids, .devicesBusyWithResize(vm: name, task: task))
         }
         try requireHardware(for: change.operation)
         var step = MachineStep(self, servers)
-        step.order(.changeDevice(change), .changeDevice, task, doing: "changing the devices of the virtual machine", done: "reconfigured")
+        step.order(.changeDevice(change), .changeDevice, task)
         return step
     }
 
@@ -34,22 +29,16 @@ extension VirtualMachine {
     }
 
     /// Refuses a request that cannot be carried out while a device is being changed.
-    package func requireDevicesAtRest(_ request: String) throws(Refused) {
+    package func requireDevicesAtRest(before operation: MachineOperation?) throws(Refused) {
         guard let change = deviceChange else { return }
         throw Refused(
-            .machineStateForbids,
-            "Virtual machine \(name) is busy with a device change (\(change.operation.device)). \(adviceToWait), then \(request).")
+            .machineStateForbids, .busyWithDeviceChange(vm: name, device: change.operation.device, task: task, operation: operation))
     }
 
     /// Xen changes the medium of emulated drives only.
     private func requireHardware(for operation: DeviceOperation) throws(Refused) {
         guard operation.kind.isAboutMedium, requirements.domainType != .hvm else { return }
-        throw Refused(
-            .machineStateForbids,
-            """
-            Virtual machine \(name) is not HVM, so its CD cannot be changed while the machine runs. Stop the machine first: `ovm vm stop \
-            \(name)`.
-            """)
+        throw Refused(.machineStateForbids, .mediumNeedsHVM(vm: name))
     }
 
     // MARK: The server
@@ -62,7 +51,7 @@ extension VirtualMachine {
         guard let attempt = attempts[.changeDevice], attempt.task == task, attempt.result == .done, let task else {
             return once(
                 .changeDevice(domain: domain.domain, change.operation, allowedDiskPaths: agent.allowedDiskPaths), attempts,
-                otherwise: "The hypervisor did not confirm the device change, so the result is unknown. Check the devices in the guest.")
+                otherwise: .deviceChangeUnconfirmed)
         }
         return .report(.deviceChanged(task))
     }
@@ -73,7 +62,7 @@ extension VirtualMachine {
             return .report(.deviceChanged(task))
         }
         return giveUp(
-            attempts[.changeDevice], otherwise: "The devices of a paused virtual machine cannot be changed. Unpause the machine first.")
+            attempts[.changeDevice], otherwise: .pausedDevicesUnchangeable)
     }
 }
 
@@ -81,7 +70,6 @@ extension MachineStep {
     fileprivate mutating func take(_ change: DeviceChange) {
         machine.requirements = change.applied(to: machine.requirements)
         machine.configuration = change.configuration
-        note(
-            .machineDeviceChanged, "The devices of virtual machine \(machine.name) were changed. \(change.operation.result)")
+        note(.machineDeviceChanged, .devicesChanged(vm: machine.name, result: change.operation.result))
     }
 }

@@ -9,21 +9,16 @@ extension VirtualMachine {
         case .start where !isReturning:
             step.machine.awaitedStart = nil
             // The server that builds the domain destroys it, and reports that.
-            step.endTask(.cancelled, cause: "The \(kind.words) was cancelled. The partly started machine is being stopped.")
+            step.endTask(.cancelled, cause: .startCancelled(operation: kind))
             step.machine.placement?.order = PendingOperation(.stop(.destroy, savedState: nil), task: nil)
-            step.explain(
-                """
-                The task to \(kind.words) the machine was cancelled. Server \(step.server.name) is stopping the partly started machine.
-                """)
-        case .migrate: step.giveUpMigration(.cancelled, cause: "The task was cancelled.")
+            step.explain(.startCancelledOnServer(operation: kind, server: step.server.name))
+        case .migrate: step.giveUpMigration(.cancelled, cause: .taskWasCancelled)
         default:
             guard placement?.order?.isWaiting == true else {
-                throw Refused(
-                    .taskNotCancellable,
-                    "It is too late to cancel this task (\(kind.words) of virtual machine \(name)). Wait until the task is done.")
+                throw Refused(.taskNotCancellable, .tooLateToCancel(operation: kind, vm: name))
             }
             if case .resize? = placement?.order?.action { step.undoResize() }
-            step.endTask(.cancelled, cause: "The task was cancelled before the server received it.")
+            step.endTask(.cancelled, cause: .cancelledBeforeDelivery)
         }
         return step
     }
@@ -37,7 +32,7 @@ extension VirtualMachine {
     }
 
     /// Takes the report that the operation of a task failed. The domain is unchanged.
-    package func failed(_ task: TaskID, cause: String, _ servers: ServerDirectory) -> MachineStep {
+    package func failed(_ task: TaskID, cause: Message, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard self.task == task, let action = placement?.order?.action else { return step }
         switch action {
@@ -56,7 +51,7 @@ extension VirtualMachine {
     }
 
     /// Takes the reason why the operation of a task is not done yet.
-    package func waiting(_ task: TaskID, cause: String, _ servers: ServerDirectory) -> MachineStep {
+    package func waiting(_ task: TaskID, cause: Message, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         if self.task == task { step.proceed(cause: cause) }
         return step
@@ -68,7 +63,7 @@ extension VirtualMachine {
         guard phase == .off(.failed) else { return step }
         step.machine.phase = .off(.stopped)
         step.machine.awaitedStart = nil
-        step.explain("")
+        step.explain(.empty)
         return step
     }
 }

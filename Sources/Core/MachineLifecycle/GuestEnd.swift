@@ -8,23 +8,20 @@ extension VirtualMachine {
         guard let former = placement else { return step }
         _ = step.adopt()
         step.giveUpMigration(
-            .failed, cause: reason == .rebootedItself ? "A reboot of the guest interrupted the migration." : reason.sentence)
+            .failed, cause: reason == .rebootedItself ? .rebootInterruptedMigration : reason.message)
         let end = former.end ?? MachineEnd(reason: reason, isTooSoon: isTooSoon)
         step.machine.placement?.domain = .ended(end)
-        if case .suspend? = former.order?.action { step.endTask(.failed, cause: end.reason.sentence) }
+        if case .suspend? = former.order?.action { step.endTask(.failed, cause: end.reason.message) }
         guard step.server.isHeard else { return step }
         if step.machine.isDumpAwaited {
-            step.explain("\(end.reason.sentence) Server \(step.server.name) is dumping the guest's memory.")
+            step.explain(.dumpingGuest(reason: end.reason.message, server: step.server.name))
         } else if shutdownMode == nil, requirements.endActions.action(for: end.reason) == .preserve {
             let key = end.reason == .crashed ? "on_crash" : end.reason == .rebootedItself ? "on_reboot" : "on_poweroff"
-            let cause = """
-                \(end.reason.sentence) Server \(step.server.name) has frozen the guest and keeps it in memory, because `\(key)` is \
-                "preserve" in the vm.cfg. To free that memory, run `ovm vm stop \(name)`.
-                """
+            let cause = Message.guestPreserved(reason: end.reason.message, server: step.server.name, key: key, vm: name)
             step.endTask(.failed, cause: cause)
             step.explain(cause)
         } else if end.dump == nil {
-            step.explain(end.reason.sentence, isNoted: false)
+            step.explain(end.reason.message, isNoted: false)
         }
         return step
     }
@@ -38,11 +35,9 @@ extension VirtualMachine {
         step.machine.placement?.domain = .ended(end)
         switch dump {
         case .made(let path):
-            step.note(.machineCoreDumped, "The memory of virtual machine \(name) was dumped to \(path) on server \(step.server.name).")
+            step.note(.machineCoreDumped, .coreDumped(vm: name, path: path, server: step.server.name))
         case .failed(let cause):
-            step.note(
-                .machineCoreDumpFailed,
-                "The memory of virtual machine \(name) could not be dumped on server \(step.server.name). \(cause)")
+            step.note(.machineCoreDumpFailed, .coreNotDumped(vm: name, server: step.server.name, cause: cause))
         }
         return step
     }
@@ -51,7 +46,7 @@ extension VirtualMachine {
     ///
     /// - Parameter sighting: an unmanaged domain of the machine, which forbids a restart.
     package func stopped(
-        _ reason: MachineStopReason, cause: String, sighting: String?, _ servers: ServerDirectory
+        _ reason: MachineStopReason, cause: Message, sighting: Message?, _ servers: ServerDirectory
     ) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let placement else { return step }
@@ -69,7 +64,7 @@ extension VirtualMachine {
             if let sighting {
                 step.endPlacement(
                     .off(.failed), task: .failed,
-                    cause: PoolLimits.bounded("\(cause) The pool did not restart the machine, because \(sighting)."))
+                    cause: .notRestarted(cause: cause, sighting: sighting))
             } else {
                 step.restart(placement, cause: cause)
             }
@@ -77,9 +72,8 @@ extension VirtualMachine {
             step.failAutomaticStart(placement, cause: cause)
         } else {
             let isRebootStop = reason == .rebootedItself && shutdownMode == nil && placement.end?.isTooSoon != true
-            let staysOff = "But `on_reboot` in the vm.cfg tells the pool to leave the machine off."
-            let text = isRebootStop ? PoolLimits.bounded("\(cause) \(staysOff)") : cause
-            step.endPlacement(.off(placement.offReason(after: reason)), task: placement.stopState, cause: text)
+            let message: Message = isRebootStop ? .offAfterReboot(cause: cause) : cause
+            step.endPlacement(.off(placement.offReason(after: reason)), task: placement.stopState, cause: message)
         }
         return step
     }
@@ -139,7 +133,7 @@ extension VirtualMachine {
         guard isDumpAwaited else { return NextStep(isAbandoning: true) }
         let limit = agent.limits.dumpTimeout(of: reserved.memory)
         guard agent.now - attempt.began >= limit else { return .wait }
-        return .report(.dumped(.failed(cause: "The dump exceeded the time limit of \(limit.components.seconds) s.")))
+        return .report(.dumped(.failed(cause: .dumpTimedOut(seconds: limit.components.seconds))))
     }
 }
 
@@ -150,7 +144,7 @@ extension MachineStep {
     mutating func endInSavedState(_ placement: MachinePlacement) -> Bool {
         switch placement.order?.action {
         case .suspend(let savedState, isWhole: true):
-            endPlacement(.suspended(savedState), task: .done, cause: "The guest's memory was saved on \(savedState.words(servers)).")
+            endPlacement(.suspended(savedState), task: .done, cause: .memorySavedOn(place: savedState.place(servers)))
         case .stop(_, let savedState?):
             guard let task = machine.task else { return false }
             leave()
@@ -161,7 +155,7 @@ extension MachineStep {
     }
 
     /// Restarts the machine on the same server, under the next epoch. The domain of the former epoch is gone for good.
-    fileprivate mutating func restart(_ placement: MachinePlacement, cause: String) {
+    fileprivate mutating func restart(_ placement: MachinePlacement, cause: Message) {
         let server = server
         let isReboot =
             if case .reboot? = placement.order?.action { true } else { placement.domain == .notStarted(.restart) && machine.task != nil }
@@ -169,11 +163,12 @@ extension MachineStep {
         leave()
         if order == nil { endTask(.failed, cause: cause) }
         place(on: server, .restart, order)
-        let why = !isReboot && placement.end?.reason == .poweredOffItself ? " because of `on_poweroff` in the vm.cfg" : ""
-        let doing = placement.domain == .notStarted(.restart) ? "is trying again" : "is restarting the virtual machine\(why)"
-        let sentence = "\(cause) Server \(server.name) \(doing)."
-        proceed(cause: sentence)
-        explain(sentence)
+        let isByPowerOff = !isReboot && placement.end?.reason == .poweredOffItself
+        let message: Message =
+            placement.domain == .notStarted(.restart)
+            ? .restartRepeated(cause: cause, server: server.name) : .restarting(cause: cause, server: server.name, byPowerOff: isByPowerOff)
+        proceed(cause: message)
+        explain(message)
     }
 }
 
@@ -213,8 +208,8 @@ extension MachineDump {
     fileprivate init(_ result: DomainOperationResult) {
         switch result {
         case .dumped(let path): self = .made(path: path)
-        case .failed(let cause): self = .failed(cause: cause)
-        case .done: self = .failed(cause: "The hypervisor reported no error, but did not say where it saved the dump.")
+        case .failed(let cause): self = .failed(cause: .foreign(cause))
+        case .done: self = .failed(cause: .dumpWithoutPath)
         }
     }
 }

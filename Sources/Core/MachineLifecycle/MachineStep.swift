@@ -11,19 +11,19 @@ package struct MachineStep: Sendable {
     private var shown: Shown
 
     package enum TaskChange: Hashable, Sendable {
-        case begin(TaskID, PoolTaskKind, cause: String, isWaiting: Bool)
-        case proceed(TaskID, cause: String)
-        case end(TaskID, PoolTaskState, cause: String)
+        case begin(TaskID, PoolTaskKind, cause: Message, isWaiting: Bool)
+        case proceed(TaskID, cause: Message)
+        case end(TaskID, PoolTaskState, cause: Message)
     }
 
     package struct Event: Hashable, Sendable {
         package let kind: PoolEventKind
-        package let text: String
+        package let message: Message
     }
 
     private struct Shown: Equatable {
         let status: MachineStatus
-        let cause: String
+        let cause: Message
 
         init(_ machine: VirtualMachine) { (status, cause) = (machine.status, machine.cause) }
     }
@@ -43,25 +43,23 @@ package struct MachineStep: Sendable {
     }
 
     /// Takes a failure that has left the machine as it was. The event begins with the failure, because the status is no news.
-    mutating func explain(failureOf action: MachineAction, _ cause: String) {
+    mutating func explain(failureOf action: MachineAction, _ cause: Message) {
         let former = shown
-        explain("The \(action.noun) failed. \(cause)", isNoted: false)
+        explain(.operationFailed(operation: action.operation, cause: cause), isNoted: false)
         guard shown != former else { return }
-        note(
-            .machineStatus,
-            "Virtual machine \(machine.name) \(machine.status.predicate) and could not be \(action.operation.participle). \(cause)")
+        note(.machineStatus, .machineOperationFailed(vm: machine.name, status: machine.status, operation: action.operation, cause: cause))
     }
 
-    mutating func note(_ kind: PoolEventKind, _ text: String) { events.append(Event(kind: kind, text: text)) }
+    mutating func note(_ kind: PoolEventKind, _ message: Message) { events.append(Event(kind: kind, message: message)) }
 
     /// Sets the cause of the present status. Notes an event if either has changed.
-    mutating func explain(_ cause: String, isNoted: Bool = true) {
+    mutating func explain(_ cause: Message, isNoted: Bool = true) {
         machine.cause = cause
         let present = Shown(machine)
         guard present != shown else { return }
         shown = present
         guard isNoted else { return }
-        note(.machineStatus, "Virtual machine \(machine.name) \(present.status.predicate).\(cause.isEmpty ? "" : " \(cause)")")
+        note(.machineStatus, .machineHasStatus(vm: machine.name, status: present.status, cause: cause))
     }
 
     // MARK: Orders and their tasks
@@ -71,32 +69,35 @@ package struct MachineStep: Sendable {
     /// - Parameters:
     ///   - doing: the work of its server, after "Server xen1 is".
     ///   - done: the result, after "The virtual machine will be".
-    mutating func order(_ action: MachineAction, _ kind: PoolTaskKind, _ task: TaskID, doing: String, done: String) {
-        endTask(.cancelled, cause: "Another operation (\(kind.words)) was requested before this task had finished.")
+    mutating func order(_ action: MachineAction, _ kind: PoolTaskKind, _ task: TaskID) {
+        endTask(.cancelled, cause: .taskSuperseded(operation: kind))
         let server = server
         machine.placement?.order = PendingOperation(action, task: task, isWaiting: !server.isHeard)
-        let delay =
-            server.mustJoinAgain
-            ? "The virtual machine on server \(server.name) was not \(done)."
-            : "Server \(server.name) is unreachable. The virtual machine will be \(done) as soon as the server is back."
-        let cause = server.isHeard ? "Server \(server.name) is \(doing)." : "\(delay) \(server.remedyOfSilence)"
+        let cause: Message =
+            if server.isHeard {
+                .serverCarriesOut(server: server.name, operation: action.operation)
+            } else if server.mustJoinAgain {
+                .notCarriedOut(server: server.name, operation: action.operation, remedy: server.remedyOfSilence)
+            } else {
+                .carriedOutLater(server: server.name, operation: action.operation, remedy: server.remedyOfSilence)
+            }
         tasks.append(.begin(task, kind, cause: cause, isWaiting: !server.isHeard))
         if machine.placement?.order?.status != nil { explain(cause, isNoted: false) }
     }
 
-    mutating func begin(_ task: TaskID, _ kind: PoolTaskKind, cause: String) {
+    mutating func begin(_ task: TaskID, _ kind: PoolTaskKind, cause: Message) {
         tasks.append(.begin(task, kind, cause: cause, isWaiting: false))
     }
 
     /// Shows the progress of the machine's task.
-    mutating func proceed(cause: String) {
+    mutating func proceed(cause: Message) {
         if let task = machine.task { tasks.append(.proceed(task, cause: cause)) }
     }
 
-    mutating func end(_ task: TaskID, _ state: PoolTaskState, cause: String) { tasks.append(.end(task, state, cause: cause)) }
+    mutating func end(_ task: TaskID, _ state: PoolTaskState, cause: Message) { tasks.append(.end(task, state, cause: cause)) }
 
     /// Ends the machine's task, and removes its order.
-    mutating func endTask(_ state: PoolTaskState, cause: String) {
+    mutating func endTask(_ state: PoolTaskState, cause: Message) {
         if let task = machine.task { end(task, state, cause: cause) }
         if machine.placement?.order != nil { machine.placement?.order = nil }
     }
@@ -113,7 +114,7 @@ package struct MachineStep: Sendable {
     }
 
     /// Ends the placement: its domain is gone.
-    mutating func endPlacement(_ phase: MachinePhase, task state: PoolTaskState, cause: String) {
+    mutating func endPlacement(_ phase: MachinePhase, task state: PoolTaskState, cause: Message) {
         leave()
         endTask(state, cause: cause)
         machine.phase = phase
@@ -146,22 +147,6 @@ package struct MachineStep: Sendable {
     }
 }
 
-extension MachineStatus {
-    /// The status as a part of a sentence. "Is Error" would not be English, and "is Unknown" would mislead.
-    var predicate: String { self == .error || self == .unknown ? "has the status \(rawValue)" : "is \(rawValue)" }
-}
-
-extension PoolTaskKind {
-    /// The kind within a sentence.
-    package var words: String {
-        switch self {
-        case .changeDevice: "device change"
-        case .migrate: "migration"
-        default: rawValue
-        }
-    }
-}
-
 /// A server, as the operations of its virtual machines see it.
 package struct ServerView: Sendable {
     package let id: ServerID
@@ -175,33 +160,28 @@ package struct ServerView: Sendable {
     package let hasMaster: Bool
 
     /// The advice to an operator if this server sends no reports.
-    package var remedyOfSilence: String {
+    package var remedyOfSilence: Message {
         if mustJoinAgain {
-            return """
-                Server \(name) has taken no commands from the pool since somebody ran `ovm pool recover` on another server. Switch \(name) \
-                off, so that none of its virtual machines can run on two servers at once. Then run `ovm server declare-dead \(name)` and \
-                `ovm server remove \(name)`. Afterwards, \(name) can join again with an empty data directory.
-                """
+            return .serverLeftOut(server: name)
         }
-        let start = "Make sure that the agent runs on server \(name) (`systemctl start ovm-agent`)"
         return hasMaster
-            ? "\(start). If \(name) cannot be repaired soon, switch it off and run `ovm server declare-dead \(name)`." : "\(start)."
+            ? .startAgentOrDeclareDead(server: name) : .startAgentWithoutMaster(server: name)
     }
 
     /// `remedyOfSilence` for a text that has not mentioned the silence yet.
-    package var silenceAndRemedy: String {
-        mustJoinAgain ? remedyOfSilence : "Server \(name) is unreachable. \(remedyOfSilence)"
+    package var silenceAndRemedy: Message {
+        mustJoinAgain ? remedyOfSilence : .serverSilent(server: name, remedy: remedyOfSilence)
     }
 
     /// `silenceAndRemedy` for a text about an unmanaged domain on the server.
-    package var silenceAndRemedyOfUnmanagedDomain: String {
+    package var silenceAndRemedyOfUnmanagedDomain: Message {
         mustJoinAgain
-            ? remedyOfSilence : "Server \(name) does not respond, so the pool assumes that the machine still runs there. \(remedyOfSilence)"
+            ? remedyOfSilence : .assumedToRun(server: name, remedy: remedyOfSilence)
     }
 
     /// `remedyOfSilence` for a task that the silence has interrupted.
-    package var remedyOfInterruption: String {
-        mustJoinAgain ? remedyOfSilence : "The task continues when the server is back. \(remedyOfSilence)"
+    package var remedyOfInterruption: Message {
+        mustJoinAgain ? remedyOfSilence : .taskContinuesLater(remedy: remedyOfSilence)
     }
 }
 

@@ -6,24 +6,14 @@ package import PoolModel
 extension VirtualMachine {
     /// Refuses a migration that the machine's own state forbids.
     package func requireMovable() throws(Refused) {
-        if let kind = placement?.order?.action.noun {
-            throw Refused(
-                .machineStateForbids,
-                "Virtual machine \(name) is busy with another operation (\(kind)). \(adviceToWait), then migrate the machine.")
+        if let action = placement?.order?.action {
+            throw Refused(.machineStateForbids, .busyBeforeMigration(vm: name, operation: action.operation, task: task))
         }
         guard placement?.formerSize == nil else {
-            throw Refused(
-                .machineStateForbids,
-                "The memory or CPUs of virtual machine \(name) are being changed. \(adviceToWait), then migrate the machine.")
+            throw Refused(.machineStateForbids, .resizingBeforeMigration(vm: name, task: task))
         }
         guard leftovers.count < PoolLimits.leftovers else {
-            throw Refused(
-                .machineStateForbids,
-                """
-                Virtual machine \(name) cannot migrate, because \(leftovers.count) earlier migrations have not been cleaned up yet. \
-                `ovm vm show \(name)` lists the servers that still hold leftovers of those migrations. Check that their agents run, then \
-                try again.
-                """)
+            throw Refused(.machineStateForbids, .tooManyLeftovers(vm: name, count: leftovers.count))
         }
     }
 
@@ -35,16 +25,11 @@ extension VirtualMachine {
         let migration = MachineMigration(
             target: target, session: to.session, epoch: step.machine.epoch, isLive: isLive, bandwidth: bandwidth)
         step.machine.placement?.order = PendingOperation(.migrate(migration), task: task)
-        let mode =
-            isLive
-            ? "The guest keeps running during the migration"
-            : """
-            The guest is paused during the migration, because server \(from) cannot live-migrate \(requirements.domainType.rawValue) guests
-            """
-        let cause = "The virtual machine is migrating from server \(from) to server \(to.name). \(mode)."
+        let cause = Message.migrating(source: from, target: to.name, live: isLive, domainType: requirements.domainType)
         step.begin(task, .migrate, cause: cause)
         step.explain(cause, isNoted: false)
-        step.note(.machineMigrating, "Virtual machine \(name) will migrate from server \(from) to server \(to.name). \(mode).")
+        step.note(
+            .machineMigrating, .willMigrate(vm: name, source: from, target: to.name, live: isLive, domainType: requirements.domainType))
         return step
     }
 
@@ -59,15 +44,15 @@ extension VirtualMachine {
             MachinePlacement(
                 server: migration.target, epoch: migration.epoch, session: migration.session, domain: .notStarted(.migration),
                 order: PendingOperation(.start, task: task)))
-        let cause = "The guest's memory was copied to server \(to), and the guest is resuming there."
+        let cause = Message.resumingOnTarget(target: to)
         step.proceed(cause: cause)
         step.explain(cause, isNoted: false)
-        step.note(.machineMigrated, "Virtual machine \(name) has migrated from server \(from) to server \(to).")
+        step.note(.machineMigrated, .hasMigrated(vm: name, source: from, target: to))
         return step
     }
 
     /// Ends the attempt without success. The machine stays at its source, which resumes it.
-    package func migrationFailed(cause: String, _ servers: ServerDirectory) -> MachineStep {
+    package func migrationFailed(cause: Message, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         step.giveUpMigration(.failed, cause: cause)
         return step
@@ -78,11 +63,11 @@ extension VirtualMachine {
     /// Sends the running guest, once for each task.
     func nextSendStep(_ migration: MachineMigration, _ domain: DomainReport, _ attempts: Attempts, _ agent: AgentView) -> NextStep {
         if agent.isStopping, let task {
-            return .report(.failed(task, cause: "The agent of the source server was shutting down."))
+            return .report(.failed(task, cause: .sourceAgentStopping))
         }
         return once(
             .sendDomain(domain: domain.domain, transfer(migration, with: migration.target)), attempts,
-            otherwise: "The hypervisor reported success, but the guest still runs on the source server.")
+            otherwise: .guestStillOnSource)
     }
 
     /// Waits for the log, because the target may have the whole guest.
@@ -91,7 +76,7 @@ extension VirtualMachine {
     func nextStepOfSent(_ attempts: Attempts) -> NextStep {
         guard let task else { return .wait }
         guard let attempt = attempts[.send], attempt.task == task else {
-            return .report(.failed(task, cause: "The migration was interrupted before the target server took over."))
+            return .report(.failed(task, cause: .migrationInterrupted))
         }
         return attempt.failure.map { .report(.failed(task, cause: $0)) } ?? .wait
     }
@@ -107,9 +92,9 @@ extension VirtualMachine {
     /// Receives the guest, and reports the result.
     package func nextReceiveStep(_ domain: DomainReport?, _ attempts: Attempts, _ agent: AgentView) -> NextStep {
         guard let migration, migration.session == agent.session, let source = placement?.server else { return .wait }
-        func failed(_ cause: String) -> NextStep { NextStep(report: .migration(.failed(cause: cause))) }
+        func failed(_ cause: Message) -> NextStep { NextStep(report: .migration(.failed(cause: cause))) }
         if agent.isStopping {
-            var step = failed("The agent of the target server was shutting down.")
+            var step = failed(.targetAgentStopping)
             step.isCancelling = attempts.underWay != nil
             return step
         }
@@ -125,15 +110,15 @@ extension VirtualMachine {
             // The guest may be suspended at the source now, and the source waits for the log.
             let limit = agent.limits.timeout(with: attempt.operation, reserved.memory)
             guard agent.now - attempt.began >= limit else { return .wait }
-            var step = failed("The hypervisor of the target server has not answered for \(limit.components.seconds) s.")
+            var step = failed(.targetHypervisorSilent(seconds: limit.components.seconds))
             step.isCancelling = true
             return step
         }
         if let failure = attempt.failure { return failed(failure) }
         switch domain?.state {
         case .paused: return NextStep(report: .migration(.received))
-        case nil: return failed("After the transfer, the domain was missing on the target server.")
-        default: return failed("After the transfer, the domain on the target server was in an unexpected state.")
+        case nil: return failed(.targetDomainMissing)
+        default: return failed(.targetDomainUnexpected)
         }
     }
 
@@ -149,17 +134,16 @@ extension VirtualMachine {
 
 extension MachineStep {
     /// Gives up the present attempt, if there is one.
-    mutating func giveUpMigration(_ state: PoolTaskState, cause: String) {
+    mutating func giveUpMigration(_ state: PoolTaskState, cause: Message) {
         guard let migration = machine.migration else { return }
         let target = servers[migration.target].name
         abandonCopy()
         endTask(state, cause: cause)
         machine.placement?.domain = .halted
-        let end = state == .cancelled ? "did not finish" : "failed"
-        note(.machineMigrationFailed, "The migration of virtual machine \(machine.name) to server \(target) \(end). \(cause)")
+        note(.machineMigrationFailed, .migrationEnded(vm: machine.name, target: target, state: state, cause: cause))
         guard machine.status == .migrating else { return }
         // The guest may still be suspended for the last part of the transfer. Its server reports when it runs again.
-        explain("The migration to server \(target) \(end), so the machine stays on server \(server.name). \(cause)", isNoted: false)
+        explain(.migrationEndedInPlace(target: target, state: state, server: server.name, cause: cause), isNoted: false)
     }
 
     /// Marks the target's copy of the guest as a leftover, so that the target deletes it.
@@ -170,20 +154,6 @@ extension MachineStep {
 }
 
 extension MachineAction {
-    /// The action within a sentence, after "a".
-    var noun: String {
-        switch self {
-        case .start: "start"
-        case .stop: "stop"
-        case .reboot: "reboot"
-        case .pause: "pause"
-        case .unpause: "unpause"
-        case .suspend: "suspend"
-        case .migrate: "migration"
-        case .resize: "resize"
-        case .changeDevice: "device change"
-        }
-    }
 
     /// The operation that orders this action.
     var operation: MachineOperation {

@@ -37,7 +37,7 @@ package enum MachineReport: Hashable, Sendable {
     case observed(MachineObservation)
     case migration(MigrationReport)
     case leftoverGone
-    case savedStateDeleted(failure: String?)
+    case savedStateDeleted(failure: Message?)
 
     /// Whether this is the last report of an epoch: no domain of the placement exists or will exist.
     package var isFinal: Bool { if case .observed(.stopped) = self { true } else { false } }
@@ -52,15 +52,15 @@ package struct AgentView: Sendable {
     package let isStopping: Bool
     package let limits: OperationLimits
     /// An unmanaged domain of the machine, described within a sentence. Nil if there is none.
-    package let sighting: String?
+    package let sighting: Message?
     /// The cause that the log has for the machine's task.
-    package let taskCause: String?
+    package let taskCause: Message?
     /// The devices and folders that are released to users.
     package let allowedDiskPaths: [String]
 
     package init(
         pool: PoolID, server: ServerID, session: SessionNumber, now: MonotonicInstant, isStopping: Bool, limits: OperationLimits,
-        sighting: String?, taskCause: String?, allowedDiskPaths: [String] = []
+        sighting: Message?, taskCause: Message?, allowedDiskPaths: [String] = []
     ) {
         self.pool = pool
         self.server = server
@@ -120,15 +120,15 @@ extension VirtualMachine {
     private func nextStepOfPaused(
         _ domain: DomainReport, _ placement: MachinePlacement, _ attempts: Attempts, _ agent: AgentView
     ) -> NextStep {
-        func failed(_ cause: String) -> NextStep { task.map { .report(.failed($0, cause: cause)) } ?? .wait }
+        func failed(_ cause: Message) -> NextStep { task.map { .report(.failed($0, cause: cause)) } ?? .wait }
         switch placement.order?.action {
         case .stop(.destroy, _), .reboot(.destroy): return insist(on: .destroy(domain: domain.domain), attempts, agent)
         // A guest must run to shut itself down.
         case .stop, .reboot: return insist(on: .unpause(domain: domain.domain), attempts, agent)
         case .unpause: return nextUnpauseStep(domain, attempts)
         case .start, .pause: return .report(.paused)
-        case .suspend: return failed("A paused virtual machine cannot be suspended. Unpause it, then try again.")
-        case .migrate: return failed("A paused virtual machine cannot migrate. Unpause it, then try again.")
+        case .suspend: return failed(.pausedCannotSuspend)
+        case .migrate: return failed(.pausedCannotMigrate)
         case .resize: return nextStepOfPausedResize(domain, attempts)
         case .changeDevice: return nextStepOfPausedDevice(attempts)
         case nil: return .wait
@@ -146,8 +146,7 @@ extension VirtualMachine {
         let (passed, limit) = (agent.now - attempt.began, agent.limits.timeout(with: attempt.operation, reserved.memory))
         guard passed >= agent.limits.operationTimeout else { return step }
         if passed >= limit {
-            step.report = waiting(
-                "After \(limit.components.seconds) s, the hypervisor still has not answered \(attempt.operation.words).", agent)
+            step.report = waiting(.hypervisorSilent(seconds: limit.components.seconds, operation: attempt.operation.kind), agent)
         }
         if shutdownMode == .destroy, let domain, attempt.operation.kind != .destroy {
             step.operation = .destroy(domain: domain.domain)
@@ -174,7 +173,7 @@ extension VirtualMachine {
 
     /// Carries out an operation once for the machine's task. The task fails if the operation fails, or if the list of domains contradicts
     /// the result.
-    func once(_ operation: DomainOperation, _ attempts: Attempts, otherwise contradiction: String) -> NextStep {
+    func once(_ operation: DomainOperation, _ attempts: Attempts, otherwise contradiction: Message) -> NextStep {
         guard let attempt = attempts[operation.kind], attempt.task == task, let task else { return .perform(operation, for: task) }
         return .report(.failed(task, cause: attempt.failure ?? contradiction))
     }
@@ -184,19 +183,19 @@ extension VirtualMachine {
         guard let attempt = attempts[operation.kind], let failure = attempt.failure, let ended = attempt.ended,
             agent.now - ended < agent.limits.operationRetry
         else { return .perform(operation) }
-        return NextStep(report: waiting("\(failure) The pool will try again.", agent))
+        return NextStep(report: waiting(.willTryAgain(cause: failure), agent))
     }
 
     /// Ends the task of an operation that cannot be carried out now.
-    func giveUp(_ attempt: Attempt?, otherwise cause: String) -> NextStep {
+    func giveUp(_ attempt: Attempt?, otherwise cause: Message) -> NextStep {
         guard let task else { return .wait }
         let failure = attempt?.task == task ? attempt?.failure : nil
         return .report(.failed(task, cause: failure ?? cause))
     }
 
     /// Reports why the machine's task is not done yet, unless the log already has that cause.
-    private func waiting(_ cause: String, _ agent: AgentView) -> MachineReport? {
-        guard let task, agent.taskCause != PoolLimits.bounded(cause) else { return nil }
+    private func waiting(_ cause: Message, _ agent: AgentView) -> MachineReport? {
+        guard let task, agent.taskCause != cause.bounded else { return nil }
         return .observed(.waiting(task, cause: cause))
     }
 }

@@ -6,7 +6,7 @@ extension VirtualMachine {
     package func resize(to requirements: MachineRequirements, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         let former = reserved.size
-        step.order(.resize, .resize, task, doing: "changing the memory or CPUs of the virtual machine", done: "resized")
+        step.order(.resize, .resize, task)
         step.machine.requirements = requirements
         step.machine.placement?.formerSize = former
         return step
@@ -18,7 +18,7 @@ extension VirtualMachine {
         step.machine.placement?.formerSize = nil
         if case .resize? = placement?.order?.action {
             step.endTask(
-                .done, cause: "The virtual machine now has \(requirements.memory) of memory and \(requirements.virtualCPUs) virtual CPUs.")
+                .done, cause: .machineResized(memory: requirements.memory, virtualCPUs: requirements.virtualCPUs))
         }
         return step
     }
@@ -36,10 +36,7 @@ extension VirtualMachine {
         if case .resize? = placement?.order?.action {
             return once(
                 operation, attempts,
-                otherwise: """
-                    The hypervisor did not apply the change. The virtual machine currently has \(domain.memory) of memory and \
-                    \(domain.virtualCPUs) virtual CPUs.
-                    """)
+                otherwise: .resizeNotApplied(memory: domain.memory, virtualCPUs: domain.virtualCPUs))
         }
         if let attempt = attempts[.resize], agent.now - attempt.began < agent.limits.operationRetry { return .wait }
         return .perform(operation)
@@ -48,7 +45,7 @@ extension VirtualMachine {
     /// Someone else has paused the machine. A paused guest does not change its size, and it may stay paused for long.
     func nextStepOfPausedResize(_ domain: DomainReport, _ attempts: Attempts) -> NextStep {
         guard !hasItsSize(domain) else { return .report(.resized) }
-        return giveUp(attempts[.resize], otherwise: "The memory and CPUs of a paused virtual machine cannot be changed. Unpause it first.")
+        return giveUp(attempts[.resize], otherwise: .pausedCannotResize)
     }
 
     private func hasItsSize(_ domain: DomainReport) -> Bool {

@@ -5,11 +5,7 @@ extension VirtualMachine {
     package func serverLost(_ servers: ServerDirectory) -> MachineStep {
         var step = taskInterrupted(servers)
         step.machine.placement?.isConfirmed = false
-        step.explain(
-            """
-            Server \(step.server.name) is unreachable. The virtual machine may still run there, so the pool will not start it on another \
-            server. \(step.server.remedyOfSilence)
-            """)
+        step.explain(.machineServerLost(server: step.server.name, remedy: step.server.remedyOfSilence))
         return step
     }
 
@@ -18,10 +14,7 @@ extension VirtualMachine {
         var step = MachineStep(self, servers)
         guard let order = placement?.order, order.task != nil, !order.isWaiting else { return step }
         step.proceed(
-            cause: """
-                Server \(step.server.name) became unreachable before it had reported the result of the \(order.action.noun). \
-                \(step.server.remedyOfInterruption)
-                """)
+            cause: .taskInterrupted(server: step.server.name, operation: order.action.operation, remedy: step.server.remedyOfInterruption))
         return step
     }
 
@@ -29,7 +22,7 @@ extension VirtualMachine {
     package func serverHeard(_ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let order = placement?.order, order.task != nil || order.isWaiting else { return step }
-        let cause = "Server \(step.server.name) is reachable again, so the task continues."
+        let cause = Message.taskContinues(server: step.server.name)
         step.proceed(cause: cause)
         guard order.isWaiting else { return step }
         step.machine.placement?.order?.isWaiting = false
@@ -42,22 +35,18 @@ extension VirtualMachine {
     /// - Parameters:
     ///   - event: the proof, after the server's name: a new boot, or an operator's declaration.
     ///   - sharedRoots: the storage roots of the server that held disks of the machine and were shared, sorted.
-    package func serverWasOff(_ event: String, sharedRoots: [String], _ servers: ServerDirectory) -> MachineStep {
+    package func serverWasOff(_ event: Message, sharedRoots: [String], _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard let placement, !step.endInSavedState(placement) else { return step }
-        let cause = "Server \(step.server.name) \(event) while the virtual machine was on that server."
+        let cause = Message.serverWasOff(server: step.server.name, event: event)
         // An automatic start also counts as failed, because building the domain may be what ends the server.
         if awaitedStart != nil {
             step.failAutomaticStart(placement, cause: cause)
             return step
         }
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
-        let loss =
-            placement.savedState == nil
-            ? ""
-            : " At that moment, the machine was resuming from a suspend."
-                + " Its saved memory can no longer be used, so the next start will boot the guest from its disks."
-        step.endPlacement(.off(.stopped), task: placement.stopState, cause: cause + loss)
+        let loss: Message = placement.savedState == nil ? .empty : .savedStateLostInResume
+        step.endPlacement(.off(.stopped), task: placement.stopState, cause: .sequence([cause, loss]))
         return step
     }
 

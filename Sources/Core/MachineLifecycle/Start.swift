@@ -9,7 +9,7 @@ extension VirtualMachine {
     ///   - isAutomatic: whether the pool itself starts the machine. It then counts the failures.
     /// - Precondition: the machine is off or suspended.
     package func start(
-        on chosen: ServerID, because choice: String, task: TaskID, isAutomatic: Bool = false, _ servers: ServerDirectory
+        on chosen: ServerID, because choice: Message, task: TaskID, isAutomatic: Bool = false, _ servers: ServerDirectory
     ) -> MachineStep {
         precondition(placement == nil, "virtual machine \(name) was placed twice")
         var step = MachineStep(self, servers)
@@ -17,12 +17,10 @@ extension VirtualMachine {
         let server = servers[chosen]
         let savedState = savedState
         step.place(on: server, savedState.map { .savedState($0) } ?? .boot, PendingOperation(.start, task: task))
-        let cause = "The virtual machine is being \(savedState == nil ? "started" : "resumed") on server \(server.name)."
+        let cause = Message.machineStarting(resume: savedState != nil, server: server.name)
         step.begin(task, savedState == nil ? .start : .resume, cause: cause)
         step.explain(cause, isNoted: false)
-        step.note(
-            .machinePlaced,
-            "Virtual machine \(name) will \(savedState == nil ? "start" : "resume") on server \(server.name). \(choice).")
+        step.note(.machinePlaced, .machineWillStart(vm: name, resume: savedState != nil, server: server.name, choice: choice))
         return step
     }
 
@@ -39,16 +37,15 @@ extension VirtualMachine {
         }
         guard server.isHeard else { return step }
         if former.end != nil || step.machine.placement?.order?.status != nil {
-            if wasUnknown { step.explain("Server \(server.name) is reachable again, so the status is no longer Unknown.") }
+            if wasUnknown { step.explain(.statusKnownAgain(server: server.name)) }
         } else if wasUnknown {
-            let state = isPaused ? "It reports that the guest is paused." : "The virtual machine kept running."
-            step.explain("Server \(server.name) is reachable again. \(state)")
+            step.explain(.serverBackWithGuest(server: server.name, paused: isPaused))
         } else if isPaused {
-            step.explain("The guest is paused on server \(server.name).")
+            step.explain(.guestPaused(server: server.name))
         } else if former.session != server.session {
-            step.explain("The agent of server \(server.name) was restarted. The virtual machine kept running.")
+            step.explain(.agentRestarted(server: server.name))
         } else {
-            step.explain("The guest runs on server \(server.name).")
+            step.explain(.guestRuns(server: server.name))
         }
         return step
     }
@@ -91,44 +88,39 @@ extension VirtualMachine {
     /// The reason why no domain of the placement exists, as far as it is known.
     private func reasonForAbsence(
         _ placement: MachinePlacement, _ attempts: Attempts, _ agent: AgentView
-    ) -> (MachineStopReason, String) {
+    ) -> (MachineStopReason, Message) {
         switch placement.order?.action {
         case .stop:
             // An order without a task is a cancelled start or resume.
-            let cancellation = "The \(placement.savedState == nil ? "start" : "resume") was cancelled."
-            return (.requested, task == nil ? cancellation : MachineStopReason.requested.sentence)
-        case .suspend(_, isWhole: true): return (.requested, "The guest's memory was saved.")
+            let cancellation = Message.startWasCancelled(resume: placement.savedState != nil)
+            return (.requested, task == nil ? cancellation : MachineStopReason.requested.message)
+        case .suspend(_, isWhole: true): return (.requested, .memorySaved)
         default: break
         }
         if let failure = attempts[.unsuspend]?.failure {
             return (
-                .vanished,
-                "A suspend or a migration did not finish, and left the guest frozen. \(failure)"
+                .vanished, .guestLeftFrozen(cause: failure)
             )
         }
-        if case .reboot? = placement.order?.action { return (.requested, "The guest has stopped.") }
+        if case .reboot? = placement.order?.action { return (.requested, .guestHasStopped) }
         if let end = placement.end {
-            let sentence = end.reason.sentence + (end.dump.map { " \($0.sentence)" } ?? "")
-            guard end.isTooSoon else { return (end.reason, sentence) }
+            let cause = Message.sequence([end.reason.message, end.dump?.message ?? .empty])
+            guard end.isTooSoon else { return (end.reason, cause) }
             let floor = agent.limits.restartFloor.components.seconds
             return (
-                end.reason,
-                """
-                \(sentence) The guest had run for less than \(floor) s, so the pool leaves it off to avoid a restart loop. \
-                Read the guest's last output: `ovm vm console \(name) --log`.
-                """
+                end.reason, .restartLoopAvoided(cause: cause, seconds: floor, vm: name)
             )
         }
-        guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.sentence) }
+        guard !placement.isStarted else { return (.vanished, MachineStopReason.vanished.message) }
         if let failure = attempts[.unpause]?.failure ?? attempts[.create]?.failure {
-            return (.startFailed, "The \(placement.savedState == nil ? "start" : "resume") failed. \(failure)")
+            return (.startFailed, .startHasFailed(resume: placement.savedState != nil, cause: failure))
         }
         // The unmanaged domain appeared after the decision to start, and before the start.
-        if let sighting = agent.sighting { return (.startFailed, "The pool did not start the machine, because \(sighting).") }
+        if let sighting = agent.sighting { return (.startFailed, .notStartedBesideInstance(sighting: sighting)) }
         guard attempts.hasBuilt, placement.session == agent.session else {
-            return (.startInterrupted, MachineStopReason.startInterrupted.sentence)
+            return (.startInterrupted, MachineStopReason.startInterrupted.message)
         }
-        return (.vanished, MachineStopReason.vanished.sentence)
+        return (.vanished, MachineStopReason.vanished.message)
     }
 }
 
@@ -138,12 +130,12 @@ extension MachineStep {
         switch (machine.placement?.order?.action, isPaused) {
         case (.start, _):
             switch former {
-            case .notStarted(.restart): endTask(.done, cause: "The virtual machine has restarted on server \(server.name).")
-            case .notStarted(.migration): endTask(.done, cause: "The virtual machine runs on server \(server.name) now.")
-            default: endTask(.done, cause: "The virtual machine runs on server \(server.name).")
+            case .notStarted(.restart): endTask(.done, cause: .machineRestarted(server: server.name))
+            case .notStarted(.migration): endTask(.done, cause: .machineRunsThereNow(server: server.name))
+            default: endTask(.done, cause: .machineRuns(server: server.name))
             }
-        case (.pause, true): endTask(.done, cause: "The virtual machine is paused on server \(server.name).")
-        case (.unpause, false): endTask(.done, cause: "The virtual machine runs on server \(server.name).")
+        case (.pause, true): endTask(.done, cause: .machinePaused(server: server.name))
+        case (.unpause, false): endTask(.done, cause: .machineRuns(server: server.name))
         default: break
         }
     }

@@ -11,66 +11,58 @@ extension VirtualMachine {
         switch phase {
         case .off:
             // Nothing runs after an error, so only the status changes.
-            step.begin(task, .stop, cause: "The virtual machine was not running.")
-            step.end(task, .done, cause: "The virtual machine was not running.")
+            step.begin(task, .stop, cause: .machineWasNotRunning)
+            step.end(task, .done, cause: .machineWasNotRunning)
             step.machine.phase = .off(.stopped)
-            step.explain("")
+            step.explain(.empty)
         case .deletingSavedState(_, let present): return (step, present)
         case .suspended(let savedState):
             guard mode == .destroy else { throw refusalOfImage(.stop) }
-            step.begin(task, .stop, cause: "The saved memory of the suspended virtual machine is being deleted.")
+            step.begin(task, .stop, cause: .deletingSavedMemory)
             step.discard(savedState, task)
         case .placed(let placement):
             if placement.isSavedStateNeeded, mode != .destroy { throw refusalOfImage(.stop) }
             if case .stop(let present, _)? = placement.order?.action, present.covers(mode), let same = self.task { return (step, same) }
-            step.giveUpMigration(.cancelled, cause: "The migration was cancelled, because the virtual machine is being stopped.")
-            step.order(.stop(mode, savedState: savedState), .stop, task, doing: "stopping the virtual machine", done: "stopped")
-            step.note(.machineStopping, "Virtual machine \(name) will be \(mode.words("stopped", on: step.server.name)).")
+            step.giveUpMigration(.cancelled, cause: .migrationCancelledByStop)
+            step.order(.stop(mode, savedState: savedState), .stop, task)
+            step.note(.machineStopping, mode.announcement(of: .stop, name, on: step.server.name))
         }
         return (step, task)
     }
 
     package func reboot(_ mode: ShutdownMode, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
-        step.order(.reboot(mode), .reboot, task, doing: "rebooting the virtual machine", done: "rebooted")
-        step.note(.machineRebooting, "Virtual machine \(name) will be \(mode.words("rebooted", on: step.server.name)).")
+        step.order(.reboot(mode), .reboot, task)
+        step.note(.machineRebooting, mode.announcement(of: .reboot, name, on: step.server.name))
         return step
     }
 
     /// The refusal of a start or a stop that would discard the saved memory.
     func refusalOfImage(_ operation: MachineOperation) -> Refused {
-        let advice = placement == nil ? "Resume it (`ovm vm resume \(name)`)" : adviceToWait
-        return Refused(
+
+        Refused(
             .machineStateForbids,
-            """
-            Virtual machine \(name) cannot be \(operation.participle), because it \(status.predicate). \
-            \(operation == .start ? "Starting" : "Stopping") it now would discard its saved memory. \(advice), or discard the saved memory \
-            with a forced stop (`ovm vm stop \(name) --force`).
-            """)
+            .wouldDiscardSavedState(vm: name, operation: operation, status: status, busy: placement != nil, task: task))
     }
 
     /// Takes the report of the server that had to delete a discarded saved state.
-    package func savedStateDeleted(failure: String?, _ servers: ServerDirectory) -> MachineStep {
+    package func savedStateDeleted(failure: Message?, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingSavedState(let savedState, _) = phase else { return step }
         step.forgetSavedState(
-            failure.map { "The file with its saved memory could not be deleted from \(savedState.storage(servers)). Reason: \($0)" }
-                ?? "Its saved memory was deleted from \(savedState.storage(servers)).")
+            failure.map { Message.savedStateNotDeleted(storage: savedState.storage(servers), cause: $0 as Message) }
+                ?? .savedStateWasDeleted(storage: savedState.storage(servers)))
         return step
     }
 
     /// Gives up a saved state that a server had to delete, because that server will not do it any more.
     ///
     /// - Parameter event: the reason, after the server's name.
-    package func leaveSavedState(_ event: String, _ servers: ServerDirectory) -> MachineStep {
+    package func leaveSavedState(_ event: Message, _ servers: ServerDirectory) -> MachineStep {
         var step = MachineStep(self, servers)
         guard case .deletingSavedState(let savedState, _) = phase else { return step }
         step.forgetSavedState(
-            """
-            The file with its saved memory might still be on \(savedState.storage(servers)). Server \(servers[savedState.server].name) \(event) \
-            before it could delete that file.
-            """
-        )
+            .savedStateMayRemain(storage: savedState.storage(servers), server: servers[savedState.server].name, event: event))
         return step
     }
 
@@ -107,25 +99,19 @@ extension MachineStep {
         machine.phase = .deletingSavedState(savedState, task)
         let server = servers[savedState.server]
         guard server.isHeard else {
-            return forgetSavedState(
-                "Its saved memory could not be deleted from \(savedState.storage(servers)), because server \(server.name) is unreachable."
-            )
+            return forgetSavedState(.savedStateOutOfReach(storage: savedState.storage(servers), server: server.name))
         }
-        explain(
-            """
-            A suspend had saved the machine's memory to a file. Server \(server.name) is deleting that file, because a stop was requested.
-            """)
+        explain(.deletingSavedStateFile(server: server.name))
     }
 
     /// Ends the stop of a suspended machine.
     ///
     /// - Parameter fate: a sentence about the saved state.
-    fileprivate mutating func forgetSavedState(_ fate: String) {
-        let result = "was stopped, and can no longer be resumed. \(fate)"
-        endTask(.done, cause: "The suspended virtual machine \(result)")
+    fileprivate mutating func forgetSavedState(_ fate: Message) {
+        endTask(.done, cause: .suspendedMachineStopped(fate: fate))
         machine.phase = .off(.stopped)
-        explain("The suspended virtual machine \(result)", isNoted: false)
-        note(.machineSavedStateDiscarded, "The suspended virtual machine \(machine.name) \(result)")
+        explain(.suspendedMachineStopped(fate: fate), isNoted: false)
+        note(.machineSavedStateDiscarded, .savedStateDiscarded(vm: machine.name, fate: fate))
     }
 }
 
@@ -146,15 +132,12 @@ extension ShutdownMode {
     fileprivate func covers(_ new: ShutdownMode) -> Bool { self == new || self == .destroy && new == .ask }
 
     /// The words after "will be".
-    fileprivate func words(_ done: String, on server: String) -> String {
+    fileprivate func announcement(of operation: MachineOperation, _ name: VirtualMachineName, on server: String) -> Message {
         switch self {
-        case .ask: "\(done) on server \(server)"
-        case .destroy: "\(done) by force on server \(server)"
+        case .ask: .willShutDown(vm: name, operation: operation, server: server)
+        case .destroy: .willShutDownByForce(vm: name, operation: operation, server: server)
         case .askThenDestroy(let timeout):
-            """
-            \(done) on server \(server). If the guest has not shut down after \(timeout.components.seconds) s, it will be \(done) \
-            by force
-            """
+            .willShutDownWithTimeout(vm: name, operation: operation, server: server, seconds: timeout.components.seconds)
         }
     }
 }

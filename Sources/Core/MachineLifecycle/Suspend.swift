@@ -4,17 +4,14 @@ package import PoolModel
 extension VirtualMachine {
     /// - Parameter saved state: the place for its memory.
     package func suspend(to savedState: SavedState, task: TaskID, _ servers: ServerDirectory) throws(Refused) -> MachineStep {
-        try requireDevicesAtRest("suspend the machine")
+        try requireDevicesAtRest(before: .suspend)
         // This applies also to a resize whose task has ended. Otherwise the saved state would not have the size of the resumed machine.
         guard placement?.formerSize == nil else {
-            throw Refused(
-                .machineStateForbids,
-                "Virtual machine \(name) cannot be suspended while its memory or CPUs are being changed. \(adviceToWait), then try again.")
+            throw Refused(.machineStateForbids, .resizingBeforeSuspend(vm: name, task: task))
         }
         var step = MachineStep(self, servers)
-        step.order(.suspend(savedState, isWhole: false), .suspend, task, doing: "saving the guest's memory", done: "suspended")
-        step.note(
-            .machineSuspending, "Virtual machine \(name) will be suspended. Its memory will be saved on \(savedState.words(servers)).")
+        step.order(.suspend(savedState, isWhole: false), .suspend, task)
+        step.note(.machineSuspending, .willSuspend(vm: name, place: savedState.place(servers)))
         return step
     }
 
@@ -24,7 +21,7 @@ extension VirtualMachine {
         _ = step.adopt()
         guard case .suspend(let savedState, isWhole: false)? = step.machine.placement?.order?.action else { return step }
         step.machine.placement?.order?.action = .suspend(savedState, isWhole: true)
-        if step.server.isHeard { step.explain("The guest's memory was saved. The Xen domain is now being destroyed.") }
+        if step.server.isHeard { step.explain(.destroyingSuspendedDomain) }
         return step
     }
 
@@ -34,11 +31,11 @@ extension VirtualMachine {
     func nextSuspendStep(_ domain: DomainReport, _ attempts: Attempts, _ agent: AgentView) -> NextStep {
         guard let task, case .suspend(let savedState, let isWhole)? = placement?.order?.action else { return .wait }
         // The guest has continued, so nobody may resume from its saved state.
-        if isWhole { return .report(.failed(task, cause: "The guest woke up unexpectedly after its memory was saved.")) }
+        if isWhole { return .report(.failed(task, cause: .guestWokeUp)) }
         let file = SavedStateLocation(savedState, of: id, named: name, pool: agent.pool)
         return once(
             .suspend(domain: domain.domain, to: file), attempts,
-            otherwise: "The hypervisor reported no error, but it did not suspend the guest.")
+            otherwise: .guestNotSuspended)
     }
 
     /// The domain is suspended for its saved state or for a migration, or because one of the two was given up.
@@ -67,12 +64,12 @@ extension VirtualMachine {
 
 extension SavedState {
     /// The place of the saved state, within a sentence.
-    package func words(_ servers: ServerDirectory) -> String {
-        storage(servers) + (root == nil ? ". Only that server can resume the guest" : "")
+    package func place(_ servers: ServerDirectory) -> Message {
+        root == nil ? .onlyOnLocalDisk(server: servers[server].name) : storage(servers)
     }
 
     /// The storage of the saved state, within a sentence.
-    func storage(_ servers: ServerDirectory) -> String {
-        root.map { "the shared storage \($0)" } ?? "the local disk of server \(servers[server].name)"
+    func storage(_ servers: ServerDirectory) -> Message {
+        root.map { Message.sharedStorage(path: $0 as String) } ?? .localDisk(server: servers[server].name)
     }
 }

@@ -130,13 +130,8 @@ package struct DiskHolder: Hashable, Sendable {
     }
 
     /// The use of the disk, as a text that follows the path and "because".
-    package var words: String {
-        switch (machine, isSuspended) {
-        case (let machine?, true): "the suspended virtual machine \(machine) still uses that disk"
-        case (let machine?, false): "virtual machine \(machine) uses that disk"
-        case (nil, true): "a suspended virtual machine still uses that disk"
-        case (nil, false): "another virtual machine uses that disk"
-        }
+    package var message: Message {
+        .diskHolder(suspended: isSuspended, vm: machine)
     }
 }
 
@@ -144,61 +139,38 @@ extension PlacementRefusal {
     /// Returns the remedy for an operator, with a working command in the last sentence. Nil if the reason says enough.
     ///
     /// - Parameter machine: the refused machine.
-    package func remedy(for machine: VirtualMachineName) -> String? {
+    package func remedy(for machine: VirtualMachineName) -> Message? {
         switch self {
         case .diskInUse(let holder):
             guard let holder = holder.machine.map({ (name: $0, isSuspended: holder.isSuspended) }) else {
-                return "Choose another disk for \(machine), or ask an administrator to find the other machine and free the disk."
+                return .chooseAnotherDisk(vm: machine)
             }
             guard !holder.isSuspended else {
-                return "To free the disk, resume \(holder.name) (`ovm vm resume \(holder.name)`), and then stop it."
+                return .resumeAndStopHolder(holder: holder.name)
             }
-            return """
-                Either detach the disk from \(holder.name) (`ovm vm disk detach`), or stop \(holder.name) (`ovm vm stop \(holder.name)`). \
-                If the guests share a cluster file system on this disk, set the disk's access mode to `w!` in both vm.cfg files.
-                """
+            return .detachOrStopHolder(holder: holder.name)
         case .diskElsewhere(let path, _):
-            return """
-                \(Self.adviceAboutSharing(path)) If another server has a copy of the disk, make that server the machine's only preferred \
-                server: `ovm vm set \(machine) --preferred SERVER`.
-                """
+            return .preferServerWithCopy(sharing: Self.adviceAboutSharing(path), vm: machine)
         case .diskServerUnknown(let path):
-            return """
-                \(Self.adviceAboutSharing(path)) If only one server has the disk, tie the machine to that server: run `ovm vm set \
-                \(machine) --preferred SERVER`.
-                """
+            return .tieToServer(sharing: Self.adviceAboutSharing(path), vm: machine)
         case .seenOutside(let copy):
-            return
-                """
-                On server \(copy.name), \(machine) is running outside the pool's control. Run `xl shutdown \(copy.domain)` there, then try \
-                again.
-                """
+            return .shutDownInstance(server: copy.name, vm: machine, domain: copy.domain)
         case .volumeIncomplete(let volume, let defect): return defect.remedy(for: volume)
         case .repositoryNotSeen(let repository, _):
-            return """
-                Mount or connect the repository's storage. \
-                `ovm storage show \(repository)` lists the servers that see the repository.
-                """
+            return .mountRepository(repository: repository)
         case .storageNotMounted(let root):
-            return """
-                Mount \(root), or wait until that storage responds. The pool will then start the machine automatically. \
-                To cancel that automatic start, run `ovm vm stop \(machine)`.
-                """
+            return .mountRoot(path: root, vm: machine)
         default: return nil
         }
     }
 
     /// The advice for storage that several servers see without knowing that it is the same.
-    private static func adviceAboutSharing(_ path: String) -> String {
+    private static func adviceAboutSharing(_ path: String) -> Message {
         guard !StoragePath.isBelow(path, "/dev") else {
-            return
-                """
-                If the disk is on a SAN, connect each server to it. Then find the disk's stable path with `ovm server show SERVER`, and \
-                use that path in the vm.cfg.
-                """
+            return .useStableSANPath
         }
         let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? path
-        return "If several servers share the folder \(folder), make it a repository: `ovm storage add \(folder.shellWord)`."
+        return .addSharedFolder(folder: folder)
     }
 }
 

@@ -13,7 +13,7 @@ extension PlacementDecision {
     ///   - target: the server that the operator has requested.
     package func remedy(
         for machine: VirtualMachineName, status: MachineStatus = .poweredOff, source: ServerID? = nil, target: ServerID? = nil
-    ) -> String {
+    ) -> Message {
         let refused = blockedReasons(source: source, target: target)
         // If only one server has the disks or the memory image, then the obstacle of that server counts.
         for (_, refusal) in refused {
@@ -34,14 +34,13 @@ extension PlacementDecision {
         }
         .lazy.compactMap { $0.refusal.remedy(on: $0.server, for: machine, status) }.first
         guard refused.contains(where: { $0.refusal == .notPreferred }) else {
-            return remedy ?? "Add another server to the pool. To create a join token for the new server, run `ovm pool token create`."
+            return remedy ?? .addServer
         }
-        let allowAll = "`ovm vm set \(machine) --preferred \"\"`"
         // The other advice may discard the memory image. A suspended machine gets it only when all servers are allowed.
         guard let remedy, status != .suspended else {
-            return "Clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
+            return .clearPreferredServers(vm: machine)
         }
-        return "\(remedy) You can also clear the list of preferred servers, so that the pool may use any server: \(allowAll)."
+        return .alsoClearPreferredServers(remedy: remedy, vm: machine)
     }
 
     /// Returns the refusals that the advice can be about.
@@ -89,58 +88,38 @@ extension PlacementRefusal {
     }
 
     /// Returns the advice that makes this server suitable. Nil if the obstacle is not the server's.
-    fileprivate func remedy(on server: ServerName, for machine: VirtualMachineName, _ status: MachineStatus) -> String? {
+    fileprivate func remedy(on server: ServerName, for machine: VirtualMachineName, _ status: MachineStatus) -> Message? {
         let isSuspended = status == .suspended
-        let discard = "Or discard the machine's saved memory with a forced stop (`ovm vm stop \(machine) --force`), then start the machine."
-        let makeRoom = "Stop other virtual machines on server \(server)"
-        func orResize(_ change: String, _ option: String) -> String {
-            isSuspended ? "." : ", or give \(machine) \(change): `ovm vm set \(machine) \(option)`."
-        }
-        func orEdit(_ change: String) -> String {
-            status == .poweredOff || status == .error ? ", or \(change): `ovm vm edit \(machine)`." : "."
-        }
+        let isEditable = status == .poweredOff || status == .error
         switch self {
         case .inMaintenance:
-            return "An account with the role `manager` can take \(server) out of maintenance: `ovm server maintenance off \(server)`."
+            return .endMaintenance(server: server)
         case .savedStateNotReached(let image):
-            let advice = image.root.map { "Mount \($0) on a running server" } ?? "Bring server \(image.name) back into service"
-            return "\(advice). \(discard)"
-        case .notEnoughMemory: return makeRoom + orResize("less memory", "--memory SIZE")
-        case .notEnoughProcessors: return makeRoom + orResize("fewer CPUs", "--vcpus COUNT")
-        case .notEnoughNetwork: return makeRoom + orEdit("lower the `rate` of the network interfaces")
-        case .notEnoughDisk: return "Add local storage to server \(server), or use smaller disks."
+            return .reachSavedState(root: image.root, server: image.name, vm: machine)
+        case .notEnoughMemory: return .freeMemory(server: server, suspended: isSuspended, vm: machine)
+        case .notEnoughProcessors: return .freeProcessors(server: server, suspended: isSuspended, vm: machine)
+        case .notEnoughNetwork: return .freeNetwork(server: server, editable: isEditable, vm: machine)
+        case .notEnoughDisk: return .addLocalStorage(server: server)
         case .brokenRule(let conflict):
-            return conflict.remedy ?? "Ask someone with the role `manager` to find the rule (`ovm rule ls`) and change it."
-        case .stopped: return "Start the agent on server \(server): `systemctl start ovm-agent`."
-        case .joining: return "Try again when server \(server) has joined. `ovm server ls` shows its status."
-        case .lost, .dead: return "Try again when server \(server) is back. `ovm server ls` shows its status."
-        case .bridgeMissing(let bridge): return "Create the bridge \(bridge) on server \(server)" + orEdit("choose another bridge")
+            return conflict.remedy ?? .askManagerAboutRule
+        case .stopped: return .startAgent(server: server)
+        case .joining: return .waitForJoin(server: server)
+        case .lost, .dead: return .waitForServer(server: server)
+        case .bridgeMissing(let bridge): return .createBridge(bridge: bridge, server: server, editable: isEditable, vm: machine)
         case .storageNotSeen:
-            return """
-                Check that the disk's storage is mounted. If the file is not on the pool's storage, import it with `ovm disk import`, and \
-                attach the new disk in place of the old one.
-                """
+            return .mountOrImportDisk
         case .domainTypeNotSupported(let type):
-            return "Add a server that can run \(type.rawValue) domains" + orEdit("change the `type` in the vm.cfg")
+            return .addServerForType(type: type, editable: isEditable, vm: machine)
         case .processorDiffers where isSuspended:
-            return "Add a server that has compatible CPUs. \(discard)"
+            return .addCompatibleServer(vm: machine)
         case .hypervisorOlder where isSuspended:
-            return "Upgrade Xen on a server that can reach the image. \(discard)"
+            return .upgradeXen(vm: machine)
         case .processorDiffers, .hypervisorOlder:
-            return
-                """
-                Instead of migrating the machine, stop it (`ovm vm stop \(machine)`) and start \
-                it again (`ovm vm start \(machine)`). The pool then chooses a server again.
-                """
+            return .restartInsteadOfMigration(vm: machine)
         case .storageNotShared:
-            return "To migrate \(machine), first replace its local disks with copies in a shared repository."
-                + " `ovm storage ls` lists the repositories."
+            return .shareDisksFirst(vm: machine)
         case .withoutRole:
-            return
-                """
-                The pool needs a server with the role `vm`. To add a new server with that role, first create a join token: `ovm pool token \
-                create`.
-                """
+            return .addServerWithRole
         case .notPreferred, .leftOut, .runsThere, .seenOutside, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,
             .repositoryNotSeen, .storageNotMounted:
             return nil

@@ -167,54 +167,47 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The maximum number of features in a reason.
     private static let namedFeatures = 8
 
-    private static func words(_ gap: ProcessorGap, _ server: ServerName) -> String {
+    private static func message(_ gap: ProcessorGap, _ server: ServerName) -> Message {
         if let vendor = gap.vendor {
-            return "has \(vendor) CPUs, but the guest has been running on another vendor's CPUs (server \(server))"
+            return .hasOtherVendor(vendor: vendor, server: server)
         }
-        let rest = gap.features.count - namedFeatures
-        let names = gap.features.prefix(namedFeatures).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
-        return "lacks CPU features that the machine may need (\(names))"
+        let rest = max(0, gap.features.count - namedFeatures)
+        return .lacksProcessorFeatures(features: Array(gap.features.prefix(namedFeatures)), rest: rest)
     }
 
     /// The reason with its figures, as a text that follows a server's name.
-    package var message: String {
+    package var message: Message {
         switch self {
-        case .seenOutside(let sighting):
-            """
-            cannot start the virtual machine, because another instance of it is running outside the pool's control (domain \
-            \(sighting.domain) on server \(sighting.name))
-            """
-        case .notPreferred: "is not a preferred server of this virtual machine"
-        case .leftOut: "is ignored, as you requested"
-        case .inMaintenance: "is in maintenance"
-        case .lost: "is unreachable"
-        case .stopped: "is unavailable, because its agent is stopped"
-        case .joining: "is still joining the pool"
-        case .dead: "was declared dead"
-        case .withoutRole: "does not have the role `vm`"
+        case .seenOutside(let sighting): .seesInstanceOutside(domain: sighting.domain, server: sighting.name)
+        case .notPreferred: .isNotPreferred
+        case .leftOut: .isLeftOut
+        case .inMaintenance: .isInMaintenance
+        case .lost: .isUnreachable
+        case .stopped: .hasStoppedAgent
+        case .joining: .isJoining
+        case .dead: .wasDeclaredDead
+        case .withoutRole: .lacksRole
         case .savedStateNotReached(let image):
-            image.root.map { "does not have the shared storage \($0), which holds the saved memory" }
-                ?? "cannot read the machine's saved memory, which is on the local disk of server \(image.name)"
-        case .processorDiffers(let gap, let server): Self.words(gap, server)
-        case .runsThere: "already hosts the machine"
-        case .hypervisorOlder(let there, let server, let here): "has Xen \(there), which is older than Xen \(here) on server \(server)"
-        case .storageNotShared(let path, let server):
-            "cannot use the disk \(path), which is not on storage shared with the machine's current server (\(server))"
-        case .diskElsewhere(let path, let server): "cannot use \(path), because the pool treats it as a local disk of server \(server)"
-        case .diskServerUnknown(let path):
-            "cannot safely use \(path), because the pool does not know whether this path is the same disk on every server"
-        case .diskInUse(let holder): "cannot open \(holder.path), because \(holder.words)"
-        case .volumeIncomplete(let volume, let defect): "cannot use the disk or ISO file \"\(volume)\", which \(defect.words)"
-        case .repositoryNotSeen(let repository, let path): "does not see the repository \"\(repository)\", which contains \(path)"
-        case .domainTypeNotSupported(let type): "cannot run \(type.rawValue) domains"
-        case .storageNotSeen(let path): "cannot use \(path), because that path is outside the server's mounted storage folders"
-        case .storageNotMounted(let root): "has not mounted the shared storage \(root)"
-        case .bridgeMissing(let bridge): "has no bridge \(bridge)"
+            image.root.map { Message.lacksSavedStateStorage(path: $0 as String) }
+                ?? .cannotReadSavedState(server: image.name)
+        case .processorDiffers(let gap, let server): Self.message(gap, server)
+        case .runsThere: .hostsMachine
+        case .hypervisorOlder(let there, let server, let here): .hasOlderXen(version: there, sourceVersion: here, server: server)
+        case .storageNotShared(let path, let server): .diskNotShared(path: path, server: server)
+        case .diskElsewhere(let path, let server): .diskIsElsewhere(path: path, server: server)
+        case .diskServerUnknown(let path): .diskIsAmbiguous(path: path)
+        case .diskInUse(let holder): .diskIsInUse(path: holder.path, holder: holder.message)
+        case .volumeIncomplete(let volume, let defect): .volumeIsDefective(volume: volume, defect: defect.message)
+        case .repositoryNotSeen(let repository, let path): .lacksRepository(repository: repository, path: path)
+        case .domainTypeNotSupported(let type): .lacksDomainType(type: type)
+        case .storageNotSeen(let path): .diskOutsideStorage(path: path)
+        case .storageNotMounted(let root): .lacksMount(path: root)
+        case .bridgeMissing(let bridge): .lacksBridge(bridge: bridge)
         case .brokenRule(let conflict): conflict.refusal
-        case .notEnoughMemory(let needed, let free): "has \(free) of memory free, but the machine needs \(needed)"
-        case .notEnoughProcessors(let needed, let free): "has room for \(free) virtual CPUs, but the machine needs \(needed)"
-        case .notEnoughNetwork(let bridge, let needed, let free): "has \(free) free on bridge \(bridge), but the machine needs \(needed)"
-        case .notEnoughDisk(let needed, let free): "has \(free) of local storage free, but the machine needs \(needed)"
+        case .notEnoughMemory(let needed, let free): .lacksMemory(free: free, needed: needed)
+        case .notEnoughProcessors(let needed, let free): .lacksProcessors(free: free, needed: needed)
+        case .notEnoughNetwork(let bridge, let needed, let free): .lacksNetwork(free: free, bridge: bridge, needed: needed)
+        case .notEnoughDisk(let needed, let free): .lacksLocalStorage(free: free, needed: needed)
         }
     }
 }

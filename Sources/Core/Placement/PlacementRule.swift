@@ -76,35 +76,24 @@ package struct RuleConflict: Hashable, Sendable {
     }
 
     /// The reason for refusing a server, as a text that follows its name.
-    package var refusal: String {
-        let reason = rule.map { "(rule \"\($0)\")" } ?? "(placement rule)"
-        let name = rule.map { " (\"\($0)\")" } ?? ""
-        switch kind {
-        case .antiAffinity:
-            return machines.map { "hosts \($0), which must stay apart from this virtual machine \(reason)" }
-                ?? "is not allowed for this virtual machine, because of an anti-affinity rule\(name)"
-        case .affinity:
-            guard let partners else { return "is not allowed for this virtual machine, because of an affinity rule\(name)" }
-            return "is not allowed, because the virtual machine must stay together with \(partners) \(reason)"
+    package var refusal: Message {
+        switch (kind, machine) {
+        case (.antiAffinity, let machine?): .hostsOpponent(vm: machine, others: count - 1, rule: rule)
+        case (.affinity, let machine?): .lacksPartner(vm: machine, others: count - 1, server: server, rule: rule)
+        case (_, nil): .isForbiddenByRule(kind: kind, rule: rule)
         }
     }
 
     /// The command that lifts the refusal. Nil if the reader may not see the rule.
-    package var remedy: String? { rule.map { "To allow an exception, make the rule soft: `ovm rule set \($0) --soft`." } }
+    package var remedy: Message? { rule.map { Message.makeRuleSoft(rule: $0 as RuleName) } }
 
     /// The broken soft rule and the reason, as a text that follows "breaks".
-    package var breach: String {
-        let rule = rule.map { "the soft rule \"\($0)\"" } ?? "a soft placement rule"
-        guard let machines else { return rule }
-        let place = count == 1 ? server.map { ", which is on \($0)" } ?? "" : ""
-        switch kind {
-        case .antiAffinity: return "\(rule). That rule says that this machine should not share a server with \(machines)"
-        case .affinity: return "\(rule). That rule says that this machine should run on the same server as \(machines)\(place)"
+    package var breach: Message {
+        guard let machine else { return .softRule(rule: rule) }
+        return switch kind {
+        case .antiAffinity: .softRuleKeepsApart(rule: rule, vm: machine, others: count - 1)
+        case .affinity: .softRuleKeepsTogether(rule: rule, vm: machine, others: count - 1, server: server)
         }
     }
 
-    /// The names of the machines. Nil if the reader may not see them.
-    private var machines: String? { machine.map { count > 1 ? "\($0) and \(count - 1) other machine\(count > 2 ? "s" : "")" : "\($0)" } }
-    /// The machines, with the server if there is only one machine. Several machines may be on several servers.
-    private var partners: String? { machines.map { $0 + (count == 1 ? server.map { " on server \($0)" } ?? "" : "") } }
 }

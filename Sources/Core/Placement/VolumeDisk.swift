@@ -54,22 +54,22 @@ extension PlacementPlanner {
 
 extension VolumeDefect {
     /// The state of the volume, as a text that follows "which".
-    var words: String {
+    var message: Message {
         switch self {
-        case .unfinished: "is still being created"
-        case .deleting: "is being deleted"
-        case .copying: "is being copied"
-        case .failed: "is in an error state"
+        case .unfinished: .isUnfinished
+        case .deleting: .isBeingDeleted
+        case .copying: .isBeingCopied
+        case .failed: .isInErrorState
         }
     }
 
     /// The advice to an operator, with a working command.
-    func remedy(for volume: VolumeName) -> String {
+    func remedy(for volume: VolumeName) -> Message {
         switch self {
-        case .unfinished(let task): "Wait until the disk is ready: `ovm task watch \(task)`."
-        case .copying(let task): "Wait until the copy is complete: `ovm task watch \(task)`."
-        case .deleting: "Use another disk for the virtual machine. For details, run `ovm disk show \(volume)`."
-        case .failed: "Use another disk for the virtual machine. `ovm disk show \(volume)` shows the error."
+        case .unfinished(let task): .waitForDisk(task: task)
+        case .copying(let task): .waitForCopy(task: task)
+        case .deleting: .replaceDeletedDisk(volume: volume)
+        case .failed: .replaceFailedDisk(volume: volume)
         }
     }
 }

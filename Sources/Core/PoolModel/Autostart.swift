@@ -56,9 +56,9 @@ package struct AwaitedStart: Hashable, Sendable {
 package struct FailedStart: Hashable, Sendable {
     package let server: ServerID
     /// A sentence of at most 256 bytes.
-    package let cause: String
+    package let cause: Message
 
-    package init(server: ServerID, cause: String) {
+    package init(server: ServerID, cause: Message) {
         self.server = server
         self.cause = cause
     }

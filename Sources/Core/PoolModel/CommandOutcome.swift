@@ -17,14 +17,14 @@ package enum CommandResult: Hashable, Sendable {
     case rule(RuleID)
 }
 
-/// The reason for a refusal: a stable word for programs, and a message for people with one sentence of cause and one of remedy.
+/// The reason for a refusal: its type, and a message with the cause and the remedy.
 package struct PoolRefusal: Hashable, Sendable {
     package let type: PoolRefusalType
-    package let message: String
+    package let message: Message
 
-    package init(_ type: PoolRefusalType, _ message: String) {
+    package init(_ type: PoolRefusalType, _ message: Message) {
         self.type = type
-        self.message = message
+        self.message = message.bounded
     }
 }
 
@@ -149,5 +149,5 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
 package struct Refused: Error {
     package let refusal: PoolRefusal
 
-    package init(_ type: PoolRefusalType, _ message: String) { refusal = PoolRefusal(type, message) }
+    package init(_ type: PoolRefusalType, _ message: Message) { refusal = PoolRefusal(type, message) }
 }

@@ -39,22 +39,13 @@ package struct DeviceOperation: Hashable, Sendable {
         self.isForced = isForced
     }
 
-    /// The changed device, as the beginning of a sentence.
-    private var subject: String {
-        switch kind {
-        case .attachDisk, .detachDisk: "Disk \(device)"
-        case .insertMedium, .ejectMedium: "Drive \(device)"
-        case .attachInterface, .detachInterface: "Interface \(device)"
-        }
-    }
-
     /// The result of the finished change, as a sentence.
-    package var result: String {
+    package var result: Message {
         switch kind {
-        case .attachDisk, .attachInterface: "\(subject) was attached."
-        case .detachDisk, .detachInterface: "\(subject) was detached\(isForced ? " by force" : "")."
-        case .insertMedium: "\(subject) now holds the new CD."
-        case .ejectMedium: "\(subject) is now empty."
+        case .attachDisk, .attachInterface: .deviceAttached(disk: kind == .attachDisk, device: device)
+        case .detachDisk, .detachInterface: .deviceDetached(disk: kind == .detachDisk, device: device, forced: isForced)
+        case .insertMedium: .mediumInserted(device: device)
+        case .ejectMedium: .mediumEjected(device: device)
         }
     }
 }
@@ -71,11 +62,11 @@ package struct DeviceChange: Hashable, Sendable {
     /// All disks after the change, without empty CD drives.
     package let disks: [MachineDisk]
     /// The parameters of a new device that can reach the server itself. See `MachineDefinition.hostSettings`.
-    package let hostSettings: [String]?
+    package let hostSettings: [HostSetting]?
 
     package init(
         _ operation: DeviceOperation, basis: UInt64, configuration: String, interfaces: [InterfaceRequirement], disks: [MachineDisk],
-        hostSettings: [String]? = nil
+        hostSettings: [HostSetting]? = nil
     ) {
         self.operation = operation
         self.basis = basis

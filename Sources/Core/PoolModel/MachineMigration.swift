@@ -59,5 +59,5 @@ package enum MigrationReport: Hashable, Sendable {
     /// The server has received the whole guest. The guest's domain is paused.
     case received
     /// The server cannot receive the guest. `cause` is a sentence.
-    case failed(cause: String)
+    case failed(cause: Message)
 }

@@ -18,11 +18,11 @@ package enum MachineObservation: Hashable, Sendable {
     /// The device change of this task is done.
     case deviceChanged(TaskID)
     /// The operation of this task failed and changed nothing. `cause` is a sentence.
-    case failed(TaskID, cause: String)
+    case failed(TaskID, cause: Message)
     /// The operation of this task has no result yet. `cause` is a sentence.
-    case waiting(TaskID, cause: String)
+    case waiting(TaskID, cause: Message)
     /// No domain of this placement exists, and the server will never run this epoch again. `cause` is a sentence.
-    case stopped(MachineStopReason, cause: String)
+    case stopped(MachineStopReason, cause: Message)
 }
 
 /// The result of the core dump of a guest that ended by itself.
@@ -30,7 +30,7 @@ package enum MachineDump: Hashable, Sendable {
     /// The file on the server that holds the guest's memory.
     case made(path: String)
     /// There is no dump. `cause` is a sentence.
-    case failed(cause: String)
+    case failed(cause: Message)
 }
 
 /// The reason why the domain of a placement is gone.
@@ -53,25 +53,25 @@ package enum MachineStopReason: String, Hashable, Sendable {
 
 extension MachineStopReason {
     /// The reason as a sentence.
-    package var sentence: String {
+    package var message: Message {
         switch self {
-        case .requested: "The virtual machine was stopped as requested."
-        case .poweredOffItself: "The guest powered itself off."
-        case .rebootedItself: "The guest asked for a reboot."
-        case .crashed: "The guest crashed."
-        case .vanished: "The guest no longer runs. Its domain is gone, and the hypervisor does not report why."
-        case .startFailed: "The start failed."
-        case .startInterrupted: "An attempt to start the guest failed, because the server's agent exited or lost contact with the pool."
+        case .requested: .stoppedAsRequested
+        case .poweredOffItself: .guestPoweredOff
+        case .rebootedItself: .guestAskedForReboot
+        case .crashed: .guestCrashed
+        case .vanished: .guestVanished
+        case .startFailed: .startFailedWithoutCause
+        case .startInterrupted: .startWasInterrupted
         }
     }
 }
 
 extension MachineDump {
     /// The result as a sentence.
-    package var sentence: String {
+    package var message: Message {
         switch self {
-        case .made(let path): "The guest's memory was dumped to \(path) on its server."
-        case .failed(let cause): "The guest's memory could not be dumped. \(cause)"
+        case .made(let path): .guestMemoryDumped(path: path)
+        case .failed(let cause): .guestMemoryNotDumped(cause: cause)
         }
     }
 }

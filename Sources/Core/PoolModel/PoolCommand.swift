@@ -47,7 +47,7 @@ package indirect enum PoolCommand: Hashable, Sendable {
     case released(server: ServerID, session: SessionNumber)
     /// Reports that the new run of a server's agent cannot open a session until an operator removes an obstacle. `blockedReason` has one
     /// sentence of cause and one of remedy. The command ends the session of the previous run. Void if that session is not current.
-    case sessionBlocked(server: ServerID, session: SessionNumber, blockedReason: String)
+    case sessionBlocked(server: ServerID, session: SessionNumber, blockedReason: Message)
     /// The facts of a server, in its current session.
     case serverFacts(server: ServerID, session: SessionNumber, ServerFacts)
     /// Replaces the list of the server's unmanaged domains, in its current session. These are domains of the pool's machines that the pool
@@ -66,7 +66,7 @@ package indirect enum PoolCommand: Hashable, Sendable {
     /// Reports that the server has deleted the leftover of an ended migration, which had the placement `epoch`.
     case leftoverGone(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch)
     /// Reports that the server has deleted the discarded saved state `epoch`, or could not delete it. `failure` is a sentence.
-    case savedStateRemoved(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch, failure: String?)
+    case savedStateRemoved(VirtualMachineID, server: ServerID, session: SessionNumber, epoch: PlacementEpoch, failure: Message?)
 
     // MARK: A server's reports about the pool's storage, in its current session
 

@@ -131,7 +131,7 @@ package struct MachineSighting: Hashable, Sendable {
     }
 
     /// The fact as a part of a sentence.
-    package var words: String { "another instance of it is running outside the pool's control (domain \(domain) on server \(name))" }
+    package var message: Message { .instanceOutside(domain: domain, server: name) }
 }
 
 /// A join token as the pool stores it. The secret is stored only as a digest.
@@ -179,7 +179,7 @@ package struct MachineDefinition: Hashable, Sendable {
     package let group: GroupReference?
     /// The settings in the configuration that can reach the server itself, as words for people. Only an administrator may choose them. Nil
     /// if nobody has looked for them, which is the same as having some.
-    package let hostSettings: [String]?
+    package let hostSettings: [HostSetting]?
     /// New volumes, which are created together with the machine, all or none. The configuration names their paths. At most 64.
     package let volumes: [VolumeDefinition]
     /// Whether the pool starts the machine by itself as soon as its disks are complete.
@@ -188,7 +188,7 @@ package struct MachineDefinition: Hashable, Sendable {
     package init(
         name: VirtualMachineName, uuid: UniqueIdentifier, configuration: String, requirements: MachineRequirements,
         preferredServers: [MemberReference], configuredName: String? = nil, autostart: AutostartSettings = AutostartSettings(),
-        group: GroupReference? = nil, hostSettings: [String]? = nil, volumes: [VolumeDefinition] = [], startsWhenReady: Bool = false
+        group: GroupReference? = nil, hostSettings: [HostSetting]? = nil, volumes: [VolumeDefinition] = [], startsWhenReady: Bool = false
     ) {
         self.name = name
         self.uuid = uuid
@@ -247,10 +247,10 @@ package struct ConfigurationChange: Hashable, Sendable {
     /// Whether a domain that runs needs no rebuild, because only the pool uses the changed settings.
     package let keepsDomain: Bool
     /// The new or changed settings that can reach the server itself. See `MachineDefinition.hostSettings`.
-    package let hostSettings: [String]?
+    package let hostSettings: [HostSetting]?
 
     package init(
-        basis: UInt64, configuration: String, requirements: MachineRequirements, keepsDomain: Bool, hostSettings: [String]? = nil
+        basis: UInt64, configuration: String, requirements: MachineRequirements, keepsDomain: Bool, hostSettings: [HostSetting]? = nil
     ) {
         self.basis = basis
         self.configuration = configuration

@@ -4,7 +4,7 @@ package struct PoolEvent: Hashable, Sendable {
     /// Counts the events of one log entry, from 0.
     package let ordinal: Int
     package let time: PoolTime
-    package let principal: String
+    package let principal: Principal
     /// The reason that the caller gave. Empty if there is none.
     package let reason: String
     /// A `PoolObjectKind`. It is a text, because the log may be older or newer than this program.
@@ -12,14 +12,13 @@ package struct PoolEvent: Hashable, Sendable {
     package let object: String
     /// A `PoolEventKind`, as text for the same reason.
     package let kind: String
-    /// A sentence for people.
-    package let text: String
+    package let message: Message
     /// The virtual machine, volume or template that the event is about. Nil if it is about something else.
     package let subject: EventSubject?
 
     package init(
-        index: LogIndex, ordinal: Int, time: PoolTime, principal: String, reason: String, objectKind: String, object: String,
-        kind: String, text: String, subject: EventSubject? = nil
+        index: LogIndex, ordinal: Int, time: PoolTime, principal: Principal, reason: String, objectKind: String, object: String,
+        kind: String, message: Message, subject: EventSubject? = nil
     ) {
         self.index = index
         self.ordinal = ordinal
@@ -29,13 +28,13 @@ package struct PoolEvent: Hashable, Sendable {
         self.objectKind = objectKind
         self.object = object
         self.kind = kind
-        self.text = text
+        self.message = message
         self.subject = subject
     }
 
     /// The approximate size in bytes.
     package var size: Int {
-        96 + principal.utf8.count + reason.utf8.count + objectKind.utf8.count + object.utf8.count + kind.utf8.count + text.utf8.count
+        128 + reason.utf8.count + objectKind.utf8.count + object.utf8.count + kind.utf8.count + message.size
     }
 }
 

@@ -106,7 +106,16 @@ package enum PoolLimits {
     /// The size of one element of a configuration's `disk` or `vif`, and the length of its device name.
     package static let deviceElementBytes = 8 * 1_024
     package static let deviceNameBytes = 64
+    /// One text in a `Message`.
     package static let causeBytes = 1_024
+    /// The size and the depth of a reported message, of a refusal and of an event. `Message.bounded` shortens a larger one.
+    package static let messageBytes = 4_096
+    package static let messageDepth = 12
+    package static let shortTextBytes = 128
+    package static let shortListLength = 10
+    /// The size and the depth of any message. The state puts a few reported messages into one of its own, so these are larger.
+    package static let storedMessageBytes = 64 * 1_024
+    package static let storedMessageDepth = 24
     /// The leftovers of one machine's migrations that their servers have not deleted yet.
     package static let leftovers = 8
     /// The places in the sequence of automatic starts.
@@ -122,6 +131,6 @@ package enum PoolLimits {
 
     /// Returns a text from outside the pool, cut to the limit.
     package static func bounded(_ text: String) -> String {
-        text.utf8.count <= causeBytes ? text : String(decoding: text.utf8.prefix(causeBytes), as: UTF8.self)
+        text.cut(toBytes: causeBytes)
     }
 }

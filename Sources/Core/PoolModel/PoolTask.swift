@@ -64,18 +64,18 @@ package struct PoolTask: Hashable, Sendable {
     package let subjectName: String
     /// The owners of the object, who see the task after the object was deleted. Nil if nobody needs that.
     package let owners: ObjectOwners?
-    package let principal: String
+    package let principal: Principal
     package let startedAt: PoolTime
     package var endedAt: PoolTime?
     package var state: PoolTaskState
-    /// The reason for the state, as a sentence.
-    package var cause: String
+    /// The reason for the state.
+    package var cause: Message
     /// The index of the last change.
     package var changedAt: LogIndex
 
     package init(
-        id: TaskID, kind: PoolTaskKind, subject: TaskSubject, subjectName: String, owners: ObjectOwners? = nil, principal: String,
-        startedAt: PoolTime, endedAt: PoolTime? = nil, state: PoolTaskState, cause: String, changedAt: LogIndex
+        id: TaskID, kind: PoolTaskKind, subject: TaskSubject, subjectName: String, owners: ObjectOwners? = nil, principal: Principal,
+        startedAt: PoolTime, endedAt: PoolTime? = nil, state: PoolTaskState, cause: Message, changedAt: LogIndex
     ) {
         self.id = id
         self.kind = kind

@@ -12,23 +12,39 @@ package enum Principal: Hashable, Sendable, CustomStringConvertible {
     case master(ServerID)
 
     /// The principal at the start of a sentence.
-    package var subject: String {
+    package var subject: Message {
         switch self {
-        case .operator(let name, _, _): "Account \(name)"
-        case .root: "The root user of this server"
-        case .server, .master: "The server that sent the request"
-        case .joiner: "A joining server"
+        case .operator(let name, _, _): .requesterAccount(account: name)
+        case .root: .requesterRoot
+        case .server, .master: .requesterServer
+        case .joiner: .requesterJoiner
         }
     }
 
+    /// The same requester, whichever token was used.
+    package var withoutToken: Principal {
+        if case .operator(let name, let account, _) = self { .operator(name: name, account: account, token: nil) } else { self }
+    }
+
     /// `operator NAME`, `server 3`, `root 3`, `token 7`, `master 1`.
-    package var description: String {
+    package var description: String { "\(kind.rawValue) \(name)" }
+
+    package var kind: PrincipalKind {
         switch self {
-        case .operator(let name, _, _): "\(PrincipalKind.operator.rawValue) \(name)"
-        case .server(let server): "\(PrincipalKind.server.rawValue) \(server)"
-        case .root(let server): "\(PrincipalKind.root.rawValue) \(server)"
-        case .joiner(let token): "\(PrincipalKind.token.rawValue) \(token)"
-        case .master(let server): "\(PrincipalKind.master.rawValue) \(server)"
+        case .operator: .operator
+        case .server: .server
+        case .root: .root
+        case .joiner: .token
+        case .master: .master
+        }
+    }
+
+    /// The name of the account, or the number of the server or the join token.
+    package var name: String {
+        switch self {
+        case .operator(let name, _, _): name
+        case .server(let server), .root(let server), .master(let server): server.description
+        case .joiner(let token): token.description
         }
     }
 }

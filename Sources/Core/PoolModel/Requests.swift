@@ -4,6 +4,8 @@
 package enum Reference<Name: Hashable & Sendable, Number: Hashable & Sendable>: Hashable, Sendable {
     case named(Name)
     case numbered(Number)
+
+    package var name: Name? { if case .named(let name) = self { name } else { nil } }
 }
 
 package typealias MachineReference = Reference<VirtualMachineName, VirtualMachineID>

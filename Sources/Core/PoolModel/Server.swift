@@ -15,7 +15,7 @@ package struct Server: Hashable, Sendable {
     package var session = SessionNumber.none
     package var isSessionOpen = false
     /// The obstacle that keeps the agent from opening the next session: one sentence of cause, one of remedy.
-    package var blockedReason: String?
+    package var blockedReason: Message?
     package var boot: UniqueIdentifier?
     package var run: UniqueIdentifier?
     /// Set if an operator declared the server dead, until it opens a session in another boot. A removed server keeps it.
@@ -62,21 +62,12 @@ extension Server {
     package func mayRun(on found: UniqueIdentifier?) -> Bool { hardware == nil || hardware == found }
 
     /// Returns the reason for refusing an agent on hardware to which this server is not bound: cause and remedy.
-    package func refusal(ofHardware found: UniqueIdentifier?) -> String {
-        func words(_ uuid: UniqueIdentifier?) -> String { uuid.map { "the UUID \($0)" } ?? "no UUID" }
-        return """
-            This computer is not the one that joined the pool as \(name). Its mainboard has \(words(found)), but the pool expects \
-            \(words(hardware)). If this computer runs from a copy of the system disk of \(name), stop the agent on this computer. If the \
-            system disk was moved, put it back in the original computer. If the mainboard was replaced, remove the server with `ovm server \
-            remove \(name)`, then join it again with an empty data directory.
-            """
+    package func refusal(ofHardware found: UniqueIdentifier?) -> Message {
+        .hardwareChanged(server: name, found: found, hardware: hardware)
     }
 
     /// The reason for refusing an agent in a boot that was declared dead: cause and remedy.
-    package var refusalOfDeadBoot: String {
-        """
-        Server \(name) was declared dead while it was still running. Each of its virtual machines may now be running twice: on \(name) and \
-        on another server. Reboot \(name) to stop all virtual machines on it.
-        """
+    package var refusalOfDeadBoot: Message {
+        .declaredDeadWhileRunning(server: name)
     }
 }

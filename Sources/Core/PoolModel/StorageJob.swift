@@ -15,13 +15,13 @@ package struct StorageJob: Hashable, Sendable {
     /// The only server that may do it. Nil if any server may that sees the storage.
     package let onlyServer: ServerID?
     /// The cause of the first step that failed. The task then fails when its last step has ended.
-    package var failure: String?
+    package var failure: Message?
     /// Whether it clones several disks of a running machine. The clones must show one moment.
     package var isSnapshot = false
 
     package init(
         id: TaskID, subject: StorageJobSubject, nextSubjects: [StorageJobSubject] = [], server: ServerID? = nil, attempt: Int = 0,
-        isCancelled: Bool = false, onlyServer: ServerID? = nil, failure: String? = nil
+        isCancelled: Bool = false, onlyServer: ServerID? = nil, failure: Message? = nil
     ) {
         self.id = id
         self.subject = subject
@@ -123,7 +123,7 @@ package enum StorageOperation: Hashable, Sendable {
 package enum StorageOperationResult: Hashable, Sendable {
     case done(StorageFindings)
     /// `cause` has one sentence with the cause, and one with the advice.
-    case failed(cause: String)
+    case failed(cause: Message)
     /// The operation was cancelled, and its draft is gone.
     case cancelled
 }

@@ -53,11 +53,11 @@ package struct TemplateDefinition: Hashable, Sendable {
     package let volumes: [VolumeDefinition]
     package let group: GroupReference?
     /// See `MachineDefinition.hostSettings`.
-    package let hostSettings: [String]?
+    package let hostSettings: [HostSetting]?
 
     package init(
         name: TemplateName, description: String = "", configuration: String, requirements: MachineRequirements,
-        volumes: [VolumeDefinition], group: GroupReference? = nil, hostSettings: [String]? = nil
+        volumes: [VolumeDefinition], group: GroupReference? = nil, hostSettings: [HostSetting]? = nil
     ) {
         self.name = name
         self.description = description

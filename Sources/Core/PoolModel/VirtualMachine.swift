@@ -11,7 +11,7 @@ package struct VirtualMachine: Hashable, Sendable {
     package var preferredServers: [ServerID]
     package var phase = MachinePhase.off(.stopped)
     /// A sentence about the last change of the phase. Empty if there was none.
-    package var cause = ""
+    package var cause = Message.empty
     /// The server that has those disks of the machine that are not shared. It is the server of the last ended placement, or a server that
     /// an operator has named since. Nil before the first start.
     package var lastServer: ServerID?

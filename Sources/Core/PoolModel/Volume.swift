@@ -52,7 +52,7 @@ package enum VolumeState: Hashable, Sendable {
     case resizing(TaskID)
     case deleting(TaskID)
     /// The content could not be made. `cause` is a sentence. The volume can only be deleted.
-    case failed(cause: String)
+    case failed(cause: Message)
 
     package var job: TaskID? {
         switch self {
@@ -104,6 +104,9 @@ package struct Volume: Hashable, Sendable {
     package var isRaw = false
     /// The length of its upload. 0 for other origins.
     package var uploadBytes: Int64 = 0
+
+    /// The volume as a part of another message.
+    package var mention: Message { .namedVolume(kind: kind, volume: name) }
 
     /// A recovered or restored pool gives out the numbers of volumes a second time. So the identity also has the time of the creation.
     package var label: VolumeLabel {

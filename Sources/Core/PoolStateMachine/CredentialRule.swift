@@ -14,12 +14,7 @@ enum CredentialRule {
             // The server that got the request has compared the present password.
             guard account.password == nil else { return }
             guard account.externalIdentity == nil else {
-                throw Refused(
-                    .notAllowed,
-                    """
-                    Account \(account.name) logs in with single sign-on, so it cannot give itself a password. Ask an administrator to run \
-                    `ovm account password \(account.name)`.
-                    """)
+                throw Refused(.notAllowed, .singleSignOnHasNoPassword(account: account.name))
             }
             lifetime = nil
         case .createAccount(let new): lifetime = new.lifetimeMilliseconds
@@ -34,12 +29,7 @@ enum CredentialRule {
         let rest = end.time.milliseconds - now.milliseconds
         if let lifetime, lifetime <= rest { return }
         if token.isSession, .milliseconds(end.lifetimeMilliseconds - rest) <= PoolLimits.freshLogin { return }
-        throw Refused(
-            .notAllowed,
-            """
-            This change gives access for longer than your \(token.isSession ? "login session" : "token") lasts, so it needs a fresh login. \
-            Log in again (`ovm login`), then repeat the change within \(PoolLimits.freshLogin.components.seconds / 60) minutes.
-            """)
+        throw Refused(.notAllowed, .freshLoginNeeded(session: token.isSession, minutes: PoolLimits.freshLogin.components.seconds / 60))
     }
 
     /// A token with a low scope must not make a credential that gains more when its account gets a higher role.
@@ -47,11 +37,6 @@ enum CredentialRule {
         guard let token, case .account(_, let request) = command else { return }
         let scope: OperatorRole = if case .addToken(let new) = request { new.scope } else { .administrator }
         guard scope > token.scope else { return }
-        throw Refused(
-            .notAllowed,
-            """
-            Your token has the scope `\(token.scope.word)`, so it cannot create a credential with a higher one. Create a token with \
-            `--scope \(token.scope.word)`, or log in with `ovm login`.
-            """)
+        throw Refused(.notAllowed, .scopeTooLow(scope: token.scope))
     }
 }

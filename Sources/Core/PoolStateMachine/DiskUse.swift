@@ -40,11 +40,11 @@ struct DiskUse {
         let texts = claims.flatMap { $0.parts.map(\.text) + $0.files }
         guard claims.count <= PoolLimits.diskPaths, texts.allSatisfy({ $0.utf8.count <= PoolLimits.pathBytes }),
             claims.allSatisfy({ max($0.parts.count, $0.files.count) <= PoolLimits.claimParts })
-        else { throw Refused(.invalidValue, "A disk of \(machine.name) consists of too many devices. Use a simpler device.") }
+        else { throw Refused(.invalidValue, .diskHasTooManyDevices(vm: machine.name)) }
         for claim in claims {
             let disks = machine.openDisks.filter { $0.path == claim.path }
             guard !disks.isEmpty, claim.parts.isEmpty || machine.placement?.server == server else {
-                throw Refused(.staleObservation, "The disks or the server of \(machine.name) have changed meanwhile. Try again.")
+                throw Refused(.staleObservation, .disksChangedMeanwhile(vm: machine.name))
             }
             for disk in disks where !claim.parts.isEmpty {
                 try checkVolumes(of: claim, disk.access)
@@ -57,12 +57,7 @@ struct DiskUse {
         for volume in claim.files.compactMap({ state.volumes.at($0) }) {
             let isSpoilt = access.isWritten && (volume.kind != .disk || state.storage.content.jobs.reading(volume.id) != nil)
             guard isSpoilt || !volume.state.isComplete else { continue }
-            throw Refused(
-                .volumeStateForbids,
-                """
-                The disk \(claim.path) leads to a file of the pool that is read-only, incomplete or being copied. Use the file's own path: \
-                `ovm disk ls --all -o wide` lists the paths.
-                """)
+            throw Refused(.volumeStateForbids, .diskLeadsToPoolFile(path: claim.path))
         }
     }
 
@@ -75,11 +70,7 @@ struct DiskUse {
         let others = (named + resolved).lazy.compactMap { state.machines[$0] }
         guard let other = others.first(where: { $0.id != machine.id && $0.isUsingDisks }) else { return }
         let isSeen = state.visibility(beside: machine).sees(other)
-        throw Refused(
-            .volumeInUse,
-            """
-            \(isSeen ? "Virtual machine \(other.name)" : "Another virtual machine") uses the disk \(claim.path), or a disk that the pool \
-            cannot tell from it. \(isSeen ? "Stop that machine first: `ovm vm stop \(other.name)`." : "Ask an administrator.")
-            """)
+        let user = isSeen ? other.name : nil
+        throw Refused(.volumeInUse, .diskUsedUnderOtherPath(user: user, path: claim.path))
     }
 }

@@ -38,7 +38,7 @@ package struct EventHistory: Sendable {
         next.add(event.index.number)
         next.add(event.kind)
         next.add(event.object)
-        next.add(sentence: event.text)
+        next.add(event.message)
         next.add(principal.description)
         next.add(event.reason)
         next.add(UInt64(bitPattern: event.time.milliseconds))

@@ -6,7 +6,7 @@ struct IdempotencyTable: Hashable, Sendable {
     private var kept: [IdempotencySlot: KeptIdempotencyKey] = [:]
     /// In the order in which they expire. This is also the order of their arrival, because pool time goes back only with `limitExpiry`.
     private var order: Deque<IdempotencySlot> = []
-    private var countOfPrincipal: [String: Int] = [:]
+    private var countOfPrincipal: [Principal: Int] = [:]
     /// The sum of the keys' digests, updated with each change. Otherwise each comparison of states would read many thousand keys.
     private(set) var digest: UInt64 = 0
 
@@ -49,7 +49,7 @@ struct IdempotencyTable: Hashable, Sendable {
     ///
     /// - Parameter isStandingStill: whether pool time tells nothing about the age of a key.
     /// - Returns: false if there is no room.
-    mutating func makeRoom(for principal: String, at time: PoolTime, isStandingStill: Bool) -> Bool {
+    mutating func makeRoom(for principal: Principal, at time: PoolTime, isStandingStill: Bool) -> Bool {
         guard count >= PoolLimits.idempotencyKeys else { return true }
         let rest = PoolLimits.idempotencyLifetimeMilliseconds - PoolLimits.leastIdempotencyMilliseconds
         guard let oldest = order.first, let key = kept[oldest] else { return false }
@@ -72,7 +72,7 @@ extension KeptIdempotencyKey {
     /// The digest of this key alone.
     fileprivate var digest: UInt64 {
         var digest = StateDigest()
-        digest.add(principal)
+        digest.add(principal.description)
         digest.add(key)
         digest.add(request.bytes)
         digest.add(UInt64(bitPattern: expiresAt.milliseconds))

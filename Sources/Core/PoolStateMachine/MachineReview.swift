@@ -29,7 +29,7 @@ struct MachineReview {
     ///   - hostSettings: the added settings that can reach the server. Nil if nobody has looked for them.
     ///   - plan: the volumes that the command creates.
     func approve(
-        _ machine: VirtualMachine, replacing former: VirtualMachine?, hostSettings: [String]?, creating plan: [PlannedVolume] = []
+        _ machine: VirtualMachine, replacing former: VirtualMachine?, hostSettings: [HostSetting]?, creating plan: [PlannedVolume] = []
     ) throws(Refused) -> Approval {
         try checkText(of: machine, insteadOf: former?.configuration ?? "")
         try state.check(machine.requirements)
@@ -45,18 +45,13 @@ struct MachineReview {
 
     private func checkText(of machine: VirtualMachine, insteadOf former: String) throws(Refused) {
         guard machine.configuration.utf8.count <= PoolLimits.configurationBytes else {
-            throw Refused(.invalidValue, "The configuration is longer than \(PoolLimits.configurationBytes) bytes. Make it shorter.")
+            throw Refused(.invalidValue, .configurationTooLong(limit: PoolLimits.configurationBytes))
         }
         let added = machine.configuration.utf8.count - former.utf8.count
         guard added > 0 else { return }
         // All texts together must fit into a snapshot.
         guard state.machines.configurationBytes + added <= PoolLimits.allConfigurationBytes else {
-            throw Refused(
-                .tooManyMachines,
-                """
-                The total size of all vm.cfg files in the pool would exceed the limit of \(PoolLimits.allConfigurationBytes >> 20) MiB. \
-                Shorten some files, or delete virtual machines first.
-                """)
+            throw Refused(.tooManyMachines, .configurationsTooLarge(limit: PoolLimits.allConfigurationBytes >> 20))
         }
         try TenantShares(for: entry, in: state)?.checkText(adding: added, for: Tenant(owner: machine.owner, group: machine.group))
     }
@@ -66,34 +61,28 @@ struct MachineReview {
         try state.check(new)
         let usual = AutostartSettings().order
         guard new.order < min(former.order, usual) || new.delay > former.delay, state.role(of: entry.principal) == .user else { return }
-        throw Refused(
-            .notAllowed,
-            """
-            You need the role `manager` for a start order below \(usual) or a start delay, because they hold back the machines of others. \
-            Use `--start-order \(usual)` or higher without a delay, or ask someone with that role.
-            """)
+        throw Refused(.notAllowed, .earlyStartNeedsManager(order: usual))
     }
 
     // MARK: MAC addresses
 
     private func checkAddresses(of machine: VirtualMachine, besides known: [UInt64?]) throws(Refused) {
-        let remedy = "Remove `mac=` from the interface. The pool then gives it a free address."
         var seen: Set<UInt64> = []
         for address in machine.requirements.interfaces.compactMap(\.address) {
             let text = AddressCounter.text(of: address)
             guard seen.insert(address).inserted else {
-                throw Refused(.invalidValue, "Two interfaces have the MAC address \(text). \(remedy)")
+                throw Refused(.invalidValue, .addressUsedTwice(address: text))
             }
             guard !known.contains(address) else { continue }
             guard address != 0, address >> 48 == 0, address >> 40 & 1 == 0 else {
-                throw Refused(.invalidValue, "No single interface can have the MAC address \(text). \(remedy)")
+                throw Refused(.invalidValue, .addressInvalid(address: text))
             }
             // This comes before the search, so a user cannot find out the addresses of other groups.
             guard state.mayReachHosts(entry.principal) else {
-                throw Refused(.administratorNeeded, "Only an administrator may choose a MAC address, such as \(text). \(remedy)")
+                throw Refused(.administratorNeeded, .addressNeedsAdministrator(address: text))
             }
             guard let other = state.machines.withAddress(address).first.flatMap({ state.machines[$0] }) else { continue }
-            throw Refused(.invalidValue, "Virtual machine \(other.name) already has the MAC address \(text). \(remedy)")
+            throw Refused(.invalidValue, .addressTaken(vm: other.name, address: text))
         }
     }
 

@@ -11,12 +11,7 @@ extension PoolState {
 
     func checkIsNew(_ digest: SHA256Digest) throws(Refused) {
         guard accountsByToken[digest] == nil else {
-            throw Refused(
-                .accountTokenTaken,
-                """
-                The randomly generated token is already in use. Repeat the command to generate another one. If you call the API directly, \
-                generate the token again.
-                """)
+            throw Refused(.accountTokenTaken, .randomTokenTaken)
         }
     }
 
@@ -28,14 +23,9 @@ extension PoolState {
         var changed = account
         changed.tokens = [token(NewAccountToken(digest: digest))]
         changed.certificateKey = nil
-        let replaced =
-            account.certificateKey == nil
-            ? "Its old token no longer works" : "The old token and the account's client certificate no longer work"
         try change(
             changed, .accountTokenReplaced,
-            """
-            Account \(account.name) has a new token. \(replaced).
-            """,
+            .accountTokensReplaced(account: account.name, withoutCertificate: account.certificateKey == nil),
             entry)
     }
 
@@ -44,54 +34,44 @@ extension PoolState {
         guard !account.tokens.contains(where: { $0.digest == new.digest }) else { return }
         try checkIsActive(account)
         try checkIsNew(new.digest)
-        try check(lifetime: new.lifetimeMilliseconds, of: "A token")
+        try check(lifetime: new.lifetimeMilliseconds, isOfToken: true)
         guard new.label.utf8.count <= PoolLimits.tokenLabelBytes else {
-            throw Refused(.invalidValue, "The token's label is longer than \(PoolLimits.tokenLabelBytes) bytes. Make it shorter.")
+            throw Refused(.invalidValue, .tokenLabelTooLong(limit: PoolLimits.tokenLabelBytes))
         }
         guard !new.isSession || new.lifetimeMilliseconds != nil else {
-            throw Refused(.invalidValue, "A login session needs a lifetime. Choose how long the session is valid.")
+            throw Refused(.invalidValue, .sessionNeedsLifetime)
         }
         var changed = account
         changed.tokens.removeAll { $0.hasExpired(at: poolTime) }
         if changed.tokens.count >= PoolLimits.tokensPerAccount {
             // Otherwise an operator who often logs in could not log in any more.
             guard new.isSession, let oldest = changed.tokens.firstIndex(where: \.isSession) else {
-                throw Refused(
-                    .tooManyTokens,
-                    """
-                    Account \(account.name) has reached its limit of \(PoolLimits.tokensPerAccount) tokens. Remove one first: \
-                    `ovm account token rm NUMBER --account \(account.name)`.
-                    """)
+                throw Refused(.tooManyTokens, .accountHasTooManyTokens(account: account.name, limit: PoolLimits.tokensPerAccount))
             }
             changed.tokens.remove(at: oldest)
         }
         changed.tokens.append(token(new))
         if new.isSession {
-            try change(changed, .accountLoggedIn, "Account \(account.name) logged in.", entry)
+            try change(changed, .accountLoggedIn, .loggedIn(account: account.name), entry)
         } else {
             try change(
                 changed, .accountTokenAdded,
-                """
-                Account \(account.name) has a new token (number \(appliedIndex)). The token gives the rights of the role \
-                `\(min(account.role, new.scope).word)`.
-                """,
+                .accountTokenWasAdded(account: account.name, token: appliedIndex, role: min(account.role, new.scope)),
                 entry)
         }
     }
 
     mutating func removeToken(_ number: LogIndex, of account: Account, _ entry: PoolEntry) throws(Refused) {
         guard let token = account.tokens.first(where: { $0.number == number }) else {
-            throw Refused(
-                .tokenNotFound,
-                "Account \(account.name) has no token with the number \(number). List its tokens: `ovm account token ls \(account.name)`.")
+            throw Refused(.tokenNotFound, .accountHasNoSuchToken(account: account.name, token: number))
         }
         var changed = account
         changed.tokens.removeAll { $0.number == number }
         if token.isSession {
-            try change(changed, .accountLoggedOut, "A login session of account \(account.name) has ended.", entry)
+            try change(changed, .accountLoggedOut, .loggedOut(account: account.name), entry)
         } else {
             try change(
-                changed, .accountTokenRemoved, "Token \(number) of account \(account.name) was removed.", entry)
+                changed, .accountTokenRemoved, .accountTokenWasRemoved(token: number, account: account.name), entry)
         }
     }
 
@@ -104,17 +84,15 @@ extension PoolState {
         changed.password = password
         // A stolen password may have opened the other sessions, and these may have made tokens.
         changed.tokens.removeAll { isReset || $0.isSession && $0.number != used }
-        let words = password == nil ? "no longer has a password" : "has a new password"
-        let exception = changed.tokens.contains { $0.isSession } ? ", except the session that was used for this change" : ""
         try change(
             changed, .accountPasswordChanged,
-            "Account \(account.name) \(words). The account's \(isReset ? "tokens and " : "")login sessions have ended\(exception).",
+            .passwordChanged(
+                account: account.name, removed: password == nil, reset: isReset, sessionKept: changed.tokens.contains { $0.isSession }),
             entry)
     }
 
     private func checkIsActive(_ account: Account) throws(Refused) {
         guard account.hasExpired(at: poolTime) else { return }
-        throw Refused(
-            .accountExpired, "Account \(account.name) has expired. Extend it first: `ovm account set \(account.name) --expires 90d`.")
+        throw Refused(.accountExpired, .accountHasExpired(account: account.name))
     }
 }

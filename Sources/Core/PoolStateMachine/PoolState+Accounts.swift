@@ -8,33 +8,26 @@ extension PoolState {
         store(account)
         note(
             entry, .account, account.name, .accountCreated,
-            "Account \(account.name) was created with the role `\(account.role.word)`\(Self.words(for: names(of: groups), "and is in")).")
+            .accountWasCreated(account: account.name, role: account.role, groups: names(of: groups)))
         return .account(account.id)
     }
 
     private func check(_ definition: AccountDefinition) throws(Refused) {
         guard NameRule.accepts(definition.name, longest: 64) else {
-            throw Refused(.invalidValue, "This account name is not allowed. Use 1 to 64 letters, digits, dots, hyphens or underscores.")
+            throw Refused(.invalidValue, .accountNameInvalid)
         }
         guard account(named: definition.name) == nil else {
-            throw Refused(
-                .accountNameTaken,
-                """
-                There is already an account named \(definition.name). Choose another name, or delete that account first: \
-                `ovm account revoke \(definition.name)`.
-                """)
+            throw Refused(.accountNameTaken, .accountExists(account: definition.name))
         }
-        try check(lifetime: definition.lifetimeMilliseconds, of: "An account")
+        try check(lifetime: definition.lifetimeMilliseconds, isOfToken: false)
         let isKeyTaken = definition.certificateKey.map { account(withCertificateKey: $0) != nil } ?? false
         guard !isKeyTaken else {
-            throw Refused(.invalidValue, "Another account already has a certificate with the same key. Use a new key for this account.")
+            throw Refused(.invalidValue, .certificateKeyTaken)
         }
         if let token = definition.token { try checkIsNew(token) }
         if let identity = definition.externalIdentity { try check(identity) }
         guard accounts.count < PoolLimits.accounts else {
-            throw Refused(
-                .tooManyAccounts,
-                "The pool has reached its limit of \(PoolLimits.accounts) accounts. Delete an account first: `ovm account revoke NAME`.")
+            throw Refused(.tooManyAccounts, .accountLimitReached(limit: PoolLimits.accounts))
         }
     }
 
@@ -78,23 +71,18 @@ extension PoolState {
     }
 
     /// Stores a changed account with an event. Does nothing if the account has not changed, because a client may repeat its request.
-    mutating func change(_ account: Account, _ kind: PoolEventKind, _ text: String, _ entry: PoolEntry) throws(Refused) {
+    mutating func change(_ account: Account, _ kind: PoolEventKind, _ message: Message, _ entry: PoolEntry) throws(Refused) {
         guard let former = accounts[account.id], former != account else { return }
         if former.isLastingAdministrator, !account.isLastingAdministrator { try checkIsNotLast(account) }
         var changed = account
         changed.changedAt = appliedIndex
         store(changed)
-        note(entry, .account, account.name, kind, text)
+        note(entry, .account, account.name, kind, message)
     }
 
     private func checkIsNotLast(_ account: Account) throws(Refused) {
         guard !accounts.values.contains(where: { $0.id != account.id && $0.isLastingAdministrator }) else { return }
-        throw Refused(
-            .lastAdministrator,
-            """
-            Account \(account.name) is the last permanent administrator, and the pool needs one. First create another administrator \
-            account that does not expire: `ovm account create NAME --role administrator`.
-            """)
+        throw Refused(.lastAdministrator, .lastPermanentAdministrator(account: account.name))
     }
 
     private mutating func revoke(_ account: Account, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -108,14 +96,14 @@ extension PoolState {
             machine.owner = nil
             store(machine)
         }
-        note(entry, .account, account.name, .accountRevoked, "Account \(account.name) was deleted.")
+        note(entry, .account, account.name, .accountRevoked, .accountWasDeleted(account: account.name))
         return .none
     }
 
     /// Deletes the unused join tokens that an account has created. A server that joins has all rights, so its owner must still be trusted.
     private mutating func forgetJoinTokens(of account: Account) {
-        let creator = Principal.operator(name: account.name, account: account.id, token: nil).description
-        for token in tokens.values.filter({ $0.usedBy == nil && $0.createdBy == creator }).map(\.id) { tokens[token] = nil }
+        let creator = Principal.operator(name: account.name, account: account.id, token: nil)
+        for token in tokens.values.filter({ $0.usedBy == nil && $0.createdBy.withoutToken == creator }).map(\.id) { tokens[token] = nil }
     }
 
     private mutating func setLocked(_ isLocked: Bool, _ account: Account, _ entry: PoolEntry) throws(Refused) {
@@ -125,7 +113,7 @@ extension PoolState {
         if isLocked { changed.tokens.removeAll(where: \.isSession) }
         try change(
             changed, isLocked ? .accountLocked : .accountUnlocked,
-            isLocked ? "Account \(account.name) was locked, and its login sessions have ended." : "Account \(account.name) was unlocked.",
+            isLocked ? .accountWasLocked(account: account.name) : .accountWasUnlocked(account: account.name),
             entry)
         if isLocked { forgetJoinTokens(of: account) }
     }
@@ -136,12 +124,10 @@ extension PoolState {
         var changed = account
         changed.role = role
         changed.seesWholePool = seesWholePool
-        let scope = seesWholePool ? "the whole pool" : "only its own virtual machines and those of its groups"
-        let part = role == .viewer ? " and can see \(scope)" : ""
-        let previous = role == account.role ? "" : " The previous role was `\(account.role.word)`."
+        let previous = role == account.role ? nil : account.role
         try change(
-            changed, .accountChanged,
-            "Account \(account.name) now has the role `\(role.word)`\(part).\(previous)", entry)
+            changed, .accountChanged, .roleChanged(account: account.name, role: role, seesWholePool: seesWholePool, previous: previous),
+            entry)
         if role != .administrator { forgetJoinTokens(of: account) }
     }
 
@@ -150,38 +136,22 @@ extension PoolState {
     ) throws(Refused) {
         let (entered, left) = (try groups(added), try groups(removed))
         if let both = entered.first(where: left.contains) {
-            throw Refused(
-                .invalidValue,
-                "The request adds the account to group \(names(of: [both])) and also removes it from that group. Name the group only once.")
+            throw Refused(.invalidValue, .groupAddedAndRemoved(group: groups[both]?.name))
         }
         var changed = account
         changed.groups = Set(account.groups).union(entered).subtracting(left).sorted()
         try checkCount(of: changed.groups)
-        let news = [
-            Self.words(for: names(of: entered.filter { !account.groups.contains($0) }), "is now in"),
-            Self.words(for: names(of: left.filter(account.groups.contains)), "is no longer in"),
-        ]
-        try change(changed, .accountChanged, "Account \(account.name)\(news.filter { !$0.isEmpty }.joined(separator: " and")).", entry)
+        let (added, removed) = (names(of: entered.filter { !account.groups.contains($0) }), names(of: left.filter(account.groups.contains)))
+        try change(changed, .accountChanged, .accountGroupsChanged(account: account.name, added: added, removed: removed), entry)
         disown(objectsIn: left.filter(account.groups.contains), by: account.id)
     }
 
     private mutating func setExpiry(_ lifetime: Int64?, of account: Account, _ entry: PoolEntry) throws(Refused) {
-        try check(lifetime: lifetime, of: "An account")
+        try check(lifetime: lifetime, isOfToken: false)
         var changed = account
         changed.expiry = expiry(after: lifetime)
-        let end = lifetime.map { "expires in \(Self.words(forLifetime: $0))" } ?? "no longer expires"
-        try change(changed, .accountChanged, "Account \(account.name) \(end).", entry)
-    }
 
-    /// Rounds down to the largest unit of which there are at least two.
-    static func words(forLifetime milliseconds: Int64) -> String {
-        let seconds = milliseconds / 1_000
-        return switch seconds {
-        case (2 * 86_400)...: "\(seconds / 86_400) days"
-        case (2 * 3_600)...: "\(seconds / 3_600) hours"
-        case 120...: "\(seconds / 60) minutes"
-        default: "\(seconds) s"
-        }
+        try change(changed, .accountChanged, .accountExpiryChanged(account: account.name, seconds: lifetime.map { $0 / 1_000 }), entry)
     }
 
     private mutating func setExternalIdentity(
@@ -190,38 +160,27 @@ extension PoolState {
         if let identity, identity != account.externalIdentity { try check(identity) }
         var changed = account
         changed.externalIdentity = identity
-        let words = identity == nil ? "is no longer allowed to use single sign-on" : "can now log in with single sign-on"
-        try change(changed, .accountChanged, "Account \(account.name) \(words).", entry)
+        try change(changed, .accountChanged, .singleSignOnChanged(account: account.name, removed: identity == nil), entry)
     }
 
     private func check(_ identity: ExternalIdentity) throws(Refused) {
         let limit = PoolLimits.externalIdentityBytes
         guard limit.contains(identity.issuer.utf8.count), limit.contains(identity.subject.utf8.count) else {
             guard limit.contains(identity.subject.utf8.count) else {
-                throw Refused(.invalidValue, "The identity for `--sso` must be 1 to \(limit.upperBound) bytes long. Correct it.")
+                throw Refused(.invalidValue, .identityLengthInvalid(limit: limit.upperBound))
             }
-            throw Refused(
-                .invalidValue,
-                """
-                This server's single sign-on settings are not valid. In sso.json in the server's data directory, set `issuer` to an \
-                address of at most \(limit.upperBound) bytes.
-                """)
+            throw Refused(.invalidValue, .issuerInvalid(limit: limit.upperBound))
         }
         if let other = account(withIdentity: identity) {
-            throw Refused(
-                .invalidValue,
-                """
-                This SSO identity already belongs to another account, \(other.name). Remove the identity from \(other.name) first: \
-                `ovm account set \(other.name) --sso ''`.
-                """)
+            throw Refused(.invalidValue, .identityTaken(account: other.name))
         }
     }
 
     // MARK: Lifetimes
 
-    func check(lifetime: Int64?, of subject: String) throws(Refused) {
+    func check(lifetime: Int64?, isOfToken: Bool) throws(Refused) {
         guard let lifetime, !PoolLimits.accountLifetimeMilliseconds.contains(lifetime) else { return }
-        throw Refused(.invalidValue, "\(subject)'s lifetime must be between 1 minute and 3,650 days. Choose a lifetime in this range.")
+        throw Refused(.invalidValue, .lifetimeOutOfRange(ofToken: isOfToken))
     }
 
     func expiry(after lifetime: Int64?) -> Expiry? {

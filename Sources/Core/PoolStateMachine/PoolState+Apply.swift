@@ -129,26 +129,19 @@ extension PoolState {
         guard let server = servers[request.member], !server.isRemoved, server.isSessionOpen, server.session == request.session else {
             return .refused(
                 PoolRefusal(
-                    .staleSession,
-                    """
-                    The agent that received this command was stopped or restarted. Check whether your request was carried out. If not, try \
-                    again.
-                    """
-                ))
+                    .staleSession, .requestOfEndedSession))
         }
         var history = requests[request.member] ?? RequestHistory()
         if request.sequence < history.firstOutstanding {
             return .refused(
                 PoolRefusal(
-                    .alreadyAnswered,
-                    "The pool no longer knows the result of this request. Check whether your request was carried out. If not, try again."))
+                    .alreadyAnswered, .resultForgotten))
         }
         // Limits the step, so that one entry cannot use up the numbers of a member.
         guard request.sequence - history.firstOutstanding < PoolLimits.requestStep else {
             return .refused(
                 PoolRefusal(
-                    .tooManyRequests,
-                    "The change was not made, because of an internal error. Restart the agent that received your command."))
+                    .tooManyRequests, .requestNumberInvalid))
         }
         if let outcome = history.outcomes[request.sequence] { return outcome }
         // Removes the history from the dictionary first. Otherwise `forget` would change a copy.
@@ -161,31 +154,26 @@ extension PoolState {
             request.sequence - request.firstOutstanding >= UInt64(PoolLimits.requestsPerMember)
         else { return nil }
         return .refused(
-            PoolRefusal(.tooManyRequests, "The server is busy with too many other commands. Try again in a moment."))
+            PoolRefusal(.tooManyRequests, .serverTooBusy))
     }
 
     /// Returns the outcome of an earlier client request with the same key.
     private mutating func answeredKey(_ entry: PoolEntry) -> CommandOutcome? {
         guard let idempotency = entry.idempotency else { return nil }
         self.idempotency.expire(at: poolTime)
-        let slot = IdempotencySlot(principal: entry.principal.description, key: idempotency.key)
+        let slot = IdempotencySlot(principal: entry.principal.withoutToken, key: idempotency.key)
         if let kept = self.idempotency[slot] {
             if kept.request == idempotency.request { return kept.outcome }
             return .refused(
                 PoolRefusal(
-                    .idempotencyKeyReused,
-                    "This Idempotency-Key was already used for a different request. Use a new UUID for each request."))
+                    .idempotencyKeyReused, .keyUsedForOtherRequest))
         }
         // After a clock was ahead, pool time stands still, and all later keys seem new.
         let isStandingStill = poolTime.milliseconds - PoolLimits.leastIdempotencyMilliseconds > entry.proposedAt.milliseconds
         guard self.idempotency.makeRoom(for: slot.principal, at: poolTime, isStandingStill: isStandingStill) else {
             return .refused(
                 PoolRefusal(
-                    .tooManyRequests,
-                    """
-                    The pool received more than \(PoolLimits.idempotencyKeys) requests with an Idempotency-Key within a minute. Try again \
-                    in a minute, or without the key.
-                    """))
+                    .tooManyRequests, .tooManyKeys(limit: PoolLimits.idempotencyKeys)))
         }
         return nil
     }
@@ -195,10 +183,10 @@ extension PoolState {
             requests[request.member, default: RequestHistory()].outcomes[request.sequence] = outcome
         }
         guard let key = entry.idempotency else { return }
-        var outcome = outcome
+
         if case .refused(let refusal) = outcome {
             // Up to 100,000 answers are stored, so each must be short.
-            outcome = .refused(PoolRefusal(refusal.type, PoolLimits.bounded(refusal.message)))
+
             switch refusal.type {
             // A client that is not allowed to write must not fill the table for the others.
             case .idempotencyKeyReused, .tooManyRequests, .notAllowed, .noPool: return
@@ -206,7 +194,7 @@ extension PoolState {
             }
         }
         let kept = KeptIdempotencyKey(
-            principal: entry.principal.description, key: key.key, request: key.request, outcome: outcome,
+            principal: entry.principal.withoutToken, key: key.key, request: key.request, outcome: outcome,
             expiresAt: PoolTime(milliseconds: poolTime.milliseconds + PoolLimits.idempotencyLifetimeMilliseconds))
         idempotency.keep(kept)
     }
@@ -219,34 +207,36 @@ extension PoolState {
     ///   - machine: the virtual machine that the event is about. Needed only if `object` is not the machine's present name.
     ///   - requester: the principal that asked for this earlier. Nil if the entry's own principal did.
     mutating func note(
-        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ text: String,
-        _ machine: VirtualMachine? = nil, for requester: String? = nil
+        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ message: Message,
+        _ machine: VirtualMachine? = nil, for requester: Principal? = nil
     ) {
         let named = objectKind == .machine ? VirtualMachineName(object).flatMap { self.machine(named: $0) } : nil
         let subject = (machine ?? named).map { EventSubject($0) }
-        note(entry, objectKind, object, kind, text, subject, for: requester)
+        note(entry, objectKind, object, kind, message, subject, for: requester)
     }
 
     /// Adds an event about a volume, a template, or a task about one of them.
     mutating func note(
-        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ text: String, _ owners: ObjectOwners?
+        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ message: Message,
+        _ owners: ObjectOwners?
     ) {
-        note(entry, objectKind, object, kind, text, owners.map { EventSubject(machine: nil, owner: $0.owner, group: $0.group) })
+        note(entry, objectKind, object, kind, message, owners.map { EventSubject(machine: nil, owner: $0.owner, group: $0.group) })
     }
 
-    mutating func note(_ entry: PoolEntry, _ volume: Volume, _ kind: PoolEventKind, _ text: String) {
-        note(entry, .volume, volume.name.text, kind, text, volume.owners)
+    mutating func note(_ entry: PoolEntry, _ volume: Volume, _ kind: PoolEventKind, _ message: Message) {
+        note(entry, .volume, volume.name.text, kind, message, volume.owners)
     }
 
     mutating func note(
-        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ text: String, _ subject: EventSubject?,
-        for requester: String? = nil
+        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ message: Message,
+        _ subject: EventSubject?,
+        for requester: Principal? = nil
     ) {
         events.append(
             PoolEvent(
-                index: appliedIndex, ordinal: eventOrdinal, time: poolTime, principal: requester ?? entry.principal.description,
+                index: appliedIndex, ordinal: eventOrdinal, time: poolTime, principal: requester ?? entry.principal,
                 reason: entry.reason,
-                objectKind: objectKind.rawValue, object: object, kind: kind.rawValue, text: text, subject: subject),
+                objectKind: objectKind.rawValue, object: object, kind: kind.rawValue, message: message.bounded, subject: subject),
             reportedBy: entry.principal)
         eventOrdinal += 1
     }

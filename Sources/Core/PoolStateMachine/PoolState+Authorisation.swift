@@ -27,7 +27,7 @@ extension PoolState {
     func authorise(_ entry: PoolEntry) throws(Refused) {
         if pool == nil {
             if case .createPool = entry.command { return }
-            throw Refused(.noPool, "The pool does not exist yet. Run `ovm pool bootstrap` first.")
+            throw Refused(.noPool, .poolMissing)
         }
         let role = role(of: entry.principal)
         guard isAllowed(entry, role) else { throw Self.notAllowed(entry, without: missingRole(for: entry, role)) }
@@ -48,25 +48,13 @@ extension PoolState {
 
     static func notAllowed(_ entry: PoolEntry, without role: OperatorRole?) -> Refused {
         guard let role else {
-            return Refused(
-                .notAllowed,
-                "\(entry.principal.subject) has no permission for this change. Ask an administrator to make the change.")
+            return Refused(.notAllowed, .permissionMissing(requester: entry.principal.subject))
         }
-        return Refused(
-            .notAllowed,
-            """
-            \(entry.principal.subject) needs the role `\(role.word)` for this change. Use an account or token that has this role, or \
-            ask an administrator.
-            """)
+        return Refused(.notAllowed, .roleNeeded(requester: entry.principal.subject, role: role))
     }
 
-    static func notOwner(of noun: String, _ entry: PoolEntry) -> Refused {
-        Refused(
-            .notAllowed,
-            """
-            \(entry.principal.subject) has no permission for this change. \
-            Ask the \(noun)'s owner or someone with the role `manager` to make the change.
-            """)
+    static func notOwner(of kind: any MessageArgument, _ entry: PoolEntry) -> Refused {
+        Refused(.notAllowed, .ownerNeeded(requester: entry.principal.subject, kind: kind))
     }
 
     /// - Parameter role: the role of the entry's principal.

@@ -17,30 +17,25 @@ package struct AuthorityRecord: Hashable, Sendable {
 extension PoolState {
     mutating func rotateAuthority(_ entry: PoolEntry) -> CommandResult {
         authority.wantedSince = appliedIndex
-        note(entry, .pool, pool?.name ?? "", .authorityWanted, "The pool has begun to replace its certificate authority.")
+        note(entry, .pool, pool?.name ?? "", .authorityWanted, .authorityBeingReplaced)
         return .none
     }
 
     mutating func setCertificate(_ certificate: WebCertificate?, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard certificate != authority.web else { return .none }
         if let certificate, ![certificate.chain, certificate.privateKey].allSatisfy({ WebCertificate.bytes.contains($0.count) }) {
-            throw Refused(.invalidValue, "The certificate chain or its key is empty or too large. Send at most 32 KiB for each.")
+            throw Refused(.invalidValue, .certificateSizeInvalid)
         }
         authority.web = certificate
-        let news = certificate.map { "now shows the \($0)" } ?? "no longer shows a certificate of the organisation"
-        note(entry, .pool, pool?.name ?? "", .settingChanged, PoolLimits.bounded("The query port \(news)."))
+        let message: Message = certificate.map { Message.webCertificateSet(names: $0.names) } ?? .webCertificateRemoved
+        note(entry, .pool, pool?.name ?? "", .settingChanged, message)
         return .none
     }
 
     /// Replaces the authority, and deletes unused join tokens. They name the former authority, whose key a removed server may have.
     mutating func replaceAuthority(_ next: PoolAuthority, asOf index: LogIndex, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard [next.certificate, next.privateKey].allSatisfy({ PoolLimits.authorityBytes.contains($0.count) }) else {
-            throw Refused(
-                .invalidValue,
-                """
-                The new certificate authority has an invalid size (certificate: \(next.certificate.count) bytes, \
-                key: \(next.privateKey.count) bytes). Report this as a bug in ovm.
-                """)
+            throw Refused(.invalidValue, .authoritySizeInvalid(certificateBytes: next.certificate.count, keyBytes: next.privateKey.count))
         }
         // The master may have proposed a second authority before the first one was applied.
         guard let pool, let wanted = authority.wantedSince else { return .none }
@@ -48,9 +43,7 @@ extension PoolState {
         authority.current = next
         if wanted <= index { authority.wantedSince = nil }
         for token in tokens.values.filter({ $0.usedBy == nil }).map(\.id).sorted() { tokens[token] = nil }
-        note(
-            entry, .pool, pool.name, .authorityReplaced,
-            "The pool has a new certificate authority. Unused join tokens are no longer valid.")
+        note(entry, .pool, pool.name, .authorityReplaced, .authorityWasReplaced)
         return .none
     }
 }

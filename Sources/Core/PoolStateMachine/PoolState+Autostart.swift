@@ -27,7 +27,7 @@ extension PoolState {
     /// The reason why a machine is off although it should run, in one or two sentences. Nil for every other machine.
     ///
     /// - Parameter sight: the text has only names that this sight includes.
-    package func blockedReason(toStarting machine: VirtualMachine, seenBy visibility: Visibility = .everything) -> String? {
+    package func blockedReason(toStarting machine: VirtualMachine, seenBy visibility: Visibility = .everything) -> Message? {
         guard let awaited = machine.awaitedStart, machine.placement == nil else { return nil }
         guard !awaited.isGivenUp else { return machine.cause }
         if let defect = defect(ofDisksOf: machine) { return defect }
@@ -35,31 +35,30 @@ extension PoolState {
         switch outlook {
         case .impossible:
             if let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
-                return "\(excess.cause) Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
+                return .sequence([excess.cause, excess.remedy(for: machine.name)])
             }
             // This one reason excludes every server.
             if let copy = sightings(of: machine.id).first {
-                return "The virtual machine already runs outside the pool's control, as domain \(copy.domain) on server \(copy.name)."
+                return .runsOutside(domain: copy.domain, server: copy.name)
             }
             let reasons = Self.reasons(of: shown(decision, to: visibility), limit: 3)
-            return "No server can take the virtual machine now. \(reasons)`ovm vm explain \(machine.name)` shows all servers."
-        case .busy: return "The pool is starting other virtual machines first, and will start this one afterwards."
+            return .noServerNow(reasons: reasons, vm: machine.name)
+        case .busy: return .othersStartFirst
         case .ready: break
         }
         if let failure = awaited.failures.last {
             let server = directory[failure.server].name
-            return "The pool will retry the start. The last attempt, on \(server), ended with this error: \"\(failure.cause)\""
+            return .startWillBeRetried(server: server, cause: failure.cause)
         }
         guard let order = machine.awaitedOrder, order != AwaitedStart.orderOfNew else {
-            return "The pool will start the virtual machine in a moment."
+            return .startsInAMoment
         }
         if let earlier = awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
-            return "This machine is waiting for its turn. The pool is still trying to start the machines with start order \(earlier)."
+            return .waitingForTurn(order: earlier)
         }
         let missing = activeServers.filter { $0.death == nil && !directory[$0.id].isHeard }.map(\.name).sorted()
-        guard let first = missing.first, order > 0 else { return "The pool will start the virtual machine in a moment." }
-        let absent = missing.count > 1 ? "\(missing.count) servers, including \(first), are" : "Server \(first) is"
-        return "\(absent) not connected to the pool yet. The pool waits a short time for missing servers before it starts this machine."
+        guard let first = missing.first, order > 0 else { return Message.startsInAMoment }
+        return .waitingForServers(count: missing.count, server: first)
     }
 
     /// The reason why no server is large enough, even if nothing else runs there. Nil if one is, or if no server has reported its size.
@@ -67,7 +66,7 @@ extension PoolState {
     /// - Parameter preferred: the machine's preferred servers. The advised size fits on one of them.
     /// - Returns: the cause, and the options of `ovm vm set` with the greatest size that is free now. If all servers are full, the options
     ///   have the size of the largest server.
-    func excess(of needs: MachineRequirements, preferring preferred: [ServerID]) -> (cause: String, option: String)? {
+    func excess(of needs: MachineRequirements, preferring preferred: [ServerID]) -> SizeExcess? {
         let sizes = activeServers.filter { $0.roles.contains(.virtualMachine) && $0.death == nil }.compactMap { server in
             server.facts.map {
                 (
@@ -83,25 +82,20 @@ extension PoolState {
         guard needs.memory > memory else {
             guard needs.virtualCPUs > virtualCPUs else { return nil }
             let free = rooms.filter { $0.memory >= needs.memory.count }.map(\.virtualCPUs).max() ?? virtualCPUs
-            let cause =
-                "The virtual machine needs \(needs.virtualCPUs) virtual CPUs, but no suitable server has room for more than \(free)."
-            return (cause, "--vcpus \(free)")
+            let cause = Message.tooManyProcessorsForServers(virtualCPUs: needs.virtualCPUs, free: free)
+            return SizeExcess(cause: cause, memory: nil, virtualCPUs: free)
         }
         // Both values come from one server, so that the smaller machine fits there.
         let room = rooms.max { $0 < $1 } ?? (memory.count, virtualCPUs)
-        let limit =
+        let cause: Message =
             room.memory < memory.count
-            ? "no suitable server has room for more than \(room.memory) MiB" : "the largest server has only \(memory) for virtual machines"
-        let cause = "The virtual machine needs \(needs.memory) of memory, but \(limit)."
-        guard needs.virtualCPUs > room.virtualCPUs else { return (cause, "--memory \(room.memory)M") }
-        let supply = rooms.isEmpty ? "No server has more than" : "The best available server has room for only"
-        return (
-            """
-            The virtual machine needs \(needs.memory) of memory and \(needs.virtualCPUs) virtual CPUs. \(supply) \(room.memory) MiB and \
-            \(room.virtualCPUs) virtual CPUs.
-            """,
-            "--memory \(room.memory)M --vcpus \(room.virtualCPUs)"
-        )
+            ? .tooMuchMemoryForRoom(memory: needs.memory, free: Mebibytes(room.memory))
+            : .tooMuchMemoryForServers(memory: needs.memory, capacity: memory)
+        guard needs.virtualCPUs > room.virtualCPUs else { return SizeExcess(cause: cause, memory: room.memory, virtualCPUs: nil) }
+        return SizeExcess(
+            cause: .tooLargeForServers(
+                memory: needs.memory, virtualCPUs: needs.virtualCPUs, full: rooms.isEmpty, freeMebibytes: room.memory,
+                freeCPUs: room.virtualCPUs), memory: room.memory, virtualCPUs: room.virtualCPUs)
     }
 
     /// Refuses a new machine that should start by itself, and never could.
@@ -109,18 +103,18 @@ extension PoolState {
         guard definition.startsWhenReady, let excess = excess(of: definition.requirements, preferring: preferred) else { return }
         throw Refused(
             .noServerFits,
-            "\(excess.cause) Use `\(excess.option)`, or omit `--start` to create \(definition.name) without starting it.")
+            .tooLargeToStart(cause: excess.cause, mebibytes: excess.memory, virtualCPUs: excess.virtualCPUs, vm: definition.name))
     }
 
     /// The reason why a disk keeps the machine from its start, wherever it is. Nil if all of its volumes are complete.
-    private func defect(ofDisksOf machine: VirtualMachine) -> String? {
+    private func defect(ofDisksOf machine: VirtualMachine) -> Message? {
         for volume in volumes(of: machine) {
             switch volume.state {
             case .ready, .resizing: continue
             case .making(let task):
-                return "The virtual machine will start when its \(volume.mention) is ready. `ovm task watch \(task)` shows the progress."
-            case .deleting: return "The virtual machine cannot start, because its \(volume.mention) is being deleted."
-            case .failed(let cause): return "\(volume.subject) of the virtual machine could not be created. \(cause)"
+                return .startsWhenVolumeReady(kind: volume.kind, volume: volume.name, task: task)
+            case .deleting: return .volumeOfMachineDeleted(kind: volume.kind, volume: volume.name)
+            case .failed(let cause): return .volumeOfMachineFailed(kind: volume.kind, volume: volume.name, cause: cause)
             }
         }
         return nil
@@ -132,14 +126,9 @@ extension PoolState {
     mutating func startAutomatically(_ machine: VirtualMachine, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let (decision, outlook) = decideAutomatically(machine, [:])
         guard outlook != .busy else {
-            throw Refused(
-                .noServerFits,
-                """
-                Virtual machine \(machine.name) must wait, because all suitable servers are busy starting other machines. \
-                The pool will try again in a moment.
-                """)
+            throw Refused(.noServerFits, .serversBusyStarting(vm: machine.name))
         }
-        let (server, _) = try chosen(of: shown(decision, to: visibility(beside: machine)), for: machine, "take")
+        let (server, _) = try chosen(of: shown(decision, to: visibility(beside: machine)), for: machine, .start)
         return begin(
             machine.start(on: server.id, because: explain(decision, beside: machine), task: newTask, isAutomatic: true, directory), entry)
     }
@@ -168,13 +157,11 @@ extension PoolState {
 
     func check(_ autostart: AutostartSettings) throws(Refused) {
         guard PoolLimits.startOrders.contains(autostart.order) else {
-            throw Refused(
-                .invalidValue,
-                "The start order must be from 0 (first) to 9, but the request has \(autostart.order). Choose an order in this range.")
+            throw Refused(.invalidValue, .startOrderOutOfRange(order: autostart.order))
         }
         let (delay, longest) = (autostart.delay.components, PoolLimits.startDelaySeconds.upperBound)
         guard delay.attoseconds == 0, (0...longest).contains(Int(clamping: delay.seconds)) else {
-            throw Refused(.invalidValue, "The start delay is out of range. Choose 0 to \(longest) whole seconds.")
+            throw Refused(.invalidValue, .startDelayOutOfRange(limit: longest))
         }
     }
 
@@ -188,11 +175,24 @@ extension PoolState {
     }
 }
 
+/// Why a virtual machine is larger than each server, and the size that would fit.
+package struct SizeExcess {
+    let cause: Message
+    /// In MiB. Nil if the memory fits.
+    let memory: Int?
+    /// Nil if the virtual CPUs fit.
+    let virtualCPUs: Int?
+
+    func remedy(for machine: VirtualMachineName) -> Message {
+        .makeSmaller(vm: machine, mebibytes: memory, virtualCPUs: virtualCPUs)
+    }
+}
+
 extension AutostartSettings {
     /// The settings as a sentence about their machine.
-    var words: String {
-        guard isOn else { return "Automatic start is now turned off." }
-        let pause = delay > .zero ? ", start delay \(delay.components.seconds) s" : ""
-        return "It now starts automatically (start order \(order)\(pause))."
+    var message: Message {
+        guard isOn else { return .autostartOff }
+
+        return .autostartOn(order: order, seconds: delay.components.seconds)
     }
 }

@@ -17,22 +17,17 @@ extension PoolState {
     mutating func noteFacts(of server: Server, _ facts: ServerFacts, _ former: Mebibytes, _ entry: PoolEntry) {
         let reserved = reservations(on: server.id)
         let missing = overcommittedMemory(on: server.id)
-        var consequence = ""
+        var parts = [Message.serverReportsFacts(server: server.name, processors: facts.processors, memory: facts.capacity) as Message]
         if missing > .zero {
-            consequence = """
-                 Its virtual machines need \(reserved.memory), which is \(missing) more than is available. They keep running, but no \
-                others can start on the server until memory is free.
-                """
+            parts.append(.memoryOvercommitted(memory: reserved.memory, missing: missing))
         } else if former > .zero {
-            consequence = " The server is no longer short of memory."
+            parts.append(.memorySufficient)
         }
         if let time = facts.slowWriteTime {
-            let milliseconds = time.wholeNanoseconds / 1_000_000
-            let duration = milliseconds < 10_000 ? "\(milliseconds) ms" : "\(milliseconds / 1_000) s"
-            consequence += " Warning: a write to the agent's data directory takes \(duration), which is slow."
+            parts.append(.slowWrites(milliseconds: time.wholeNanoseconds / 1_000_000))
         }
         note(
             entry, .server, server.name.text, .serverFacts,
-            "Server \(server.name) reports \(facts.processors) CPUs and \(facts.capacity) of memory for virtual machines.\(consequence)")
+            .sequence(parts))
     }
 }

@@ -13,11 +13,11 @@ extension PoolState {
         for change in step.tasks { store(change, of: step.machine, entry) }
         store(step.machine)
         let requester = requester(of: step, entry)
-        for event in step.events { note(entry, .machine, step.machine.name.text, event.kind, event.text, for: requester) }
+        for event in step.events { note(entry, .machine, step.machine.name.text, event.kind, event.message, for: requester) }
     }
 
     /// The principal whose task a server works on. The server reports each result, but the history names the account that asked for it.
-    private func requester(of step: MachineStep, _ entry: PoolEntry) -> String? {
+    private func requester(of step: MachineStep, _ entry: PoolEntry) -> Principal? {
         guard case .server = entry.principal else { return nil }
         for change in step.tasks {
             switch change {
@@ -41,14 +41,14 @@ extension PoolState {
         switch change {
         case .begin(let id, let kind, let cause, let isWaiting):
             tasks[id] = PoolTask(
-                id: id, kind: kind, subject: .machine(machine.id), subjectName: machine.name.text, principal: entry.principal.description,
+                id: id, kind: kind, subject: .machine(machine.id), subjectName: machine.name.text, principal: entry.principal,
                 startedAt: poolTime, state: isWaiting ? .waiting : .running, cause: cause, changedAt: appliedIndex)
         case .proceed(let id, let cause): setTask(id, .running, cause: cause)
         case .end(let id, let state, let cause): endTask(id, state, cause: cause)
         }
     }
 
-    mutating func endTask(_ id: TaskID, _ state: PoolTaskState, cause: String) {
+    mutating func endTask(_ id: TaskID, _ state: PoolTaskState, cause: Message) {
         setTask(id, state, cause: cause)
         tasks[id]?.endedAt = poolTime
         tasks[id]?.changedAt = appliedIndex
@@ -57,7 +57,7 @@ extension PoolState {
         while endedTasks.count > PoolLimits.tasks, let oldest = endedTasks.popFirst() { tasks[oldest] = nil }
     }
 
-    mutating func setTask(_ id: TaskID, _ state: PoolTaskState, cause: String) {
+    mutating func setTask(_ id: TaskID, _ state: PoolTaskState, cause: Message) {
         guard tasks[id]?.state != state || tasks[id]?.cause != cause else { return }
         tasks[id]?.state = state
         tasks[id]?.cause = cause
@@ -71,11 +71,11 @@ extension PoolState {
             return .none
         }
         guard !task.state.hasEnded, let machine = task.machine.flatMap({ machines[$0] }) else {
-            throw Refused(.taskNotCancellable, "Task \(id) has already ended (status: \(task.state.rawValue)). Nothing was changed.")
+            throw Refused(.taskNotCancellable, .taskHasEnded(task: id, state: task.state))
         }
         try requireUnlocked(machine, toCancel: task)
         commit(try machine.cancel(task.kind, directory), entry)
-        note(entry, .task, id.description, .taskCancelled, "Task \(id) of virtual machine \(machine.name) was cancelled.", machine)
+        note(entry, .task, id.description, .taskCancelled, .machineTaskCancelled(task: id, vm: machine.name), machine)
         return .none
     }
 }

@@ -15,12 +15,7 @@ extension PoolState {
     /// Refuses a new configuration that was made from an older one.
     func checkBasis(of change: ConfigurationChange, _ machine: VirtualMachine) throws(Refused) {
         guard change.basis == Self.digest(ofConfigurationOf: machine) else {
-            throw Refused(
-                .changedMeanwhile,
-                """
-                The configuration of virtual machine \(machine.name) has changed since you read it. Read the configuration again, then \
-                repeat your change.
-                """)
+            throw Refused(.changedMeanwhile, .configurationChangedMeanwhile(vm: machine.name))
         }
     }
 
@@ -28,19 +23,13 @@ extension PoolState {
     ///
     /// - Parameter interfaces: those of the new configuration, with their addresses.
     func checkDomain(of machine: VirtualMachine, for change: ConfigurationChange, _ interfaces: [InterfaceRequirement]) throws(Refused) {
-        try machine.requireDevicesAtRest("change the machine's configuration")
+        try machine.requireDevicesAtRest(before: nil)
         guard machine.placement != nil || machine.savedState != nil else { return }
         var kept = change.requirements
         kept.interfaces = interfaces
         kept.endActions = machine.requirements.endActions
         guard change.keepsDomain, kept == machine.requirements else {
-            let remedy = machine.status == .suspended ? "Resume it (`ovm vm resume \(machine.name)`), then stop it" : "Stop it first"
-            throw Refused(
-                .machineStateForbids,
-                """
-                Virtual machine \(machine.name) is \(machine.status.rawValue), but this configuration change is possible only while the \
-                machine is powered off. \(remedy): `ovm vm stop \(machine.name)`.
-                """)
+            throw Refused(.machineStateForbids, .changeNeedsPowerOff(vm: machine.name, status: machine.status))
         }
 
     }

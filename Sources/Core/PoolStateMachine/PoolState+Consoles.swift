@@ -27,24 +27,12 @@ extension PoolState {
     ) throws(Refused) -> CommandResult {
         let machine = try existing(id)
         guard let place = consolePlace(of: machine, kind), place.epoch == epoch else {
-            throw Refused(
-                .machineStateForbids,
-                """
-                Virtual machine \(machine.name) was stopped or restarted while its console was being opened. \
-                Open the console again: `ovm vm \(kind == .display ? "vnc" : "console") \(machine.name)`.
-                """)
+            throw Refused(.machineStateForbids, .consoleOfEndedDomain(vm: machine.name, kind: kind))
         }
         note(
             entry, .machine, machine.name.text, .machineConsoleOpened,
-            "The \(Self.noun(kind)) of virtual machine \(machine.name) on server \(directory[place.server].name) was opened.")
+            .consoleOpened(kind: kind, vm: machine.name, server: directory[place.server].name))
         return .none
     }
 
-    private static func noun(_ kind: ConsoleKind) -> String {
-        switch kind {
-        case .text: "text console"
-        case .display: "display"
-        case .log: "console log"
-        }
-    }
 }

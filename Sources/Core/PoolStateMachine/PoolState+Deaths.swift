@@ -13,59 +13,37 @@ extension PoolState {
     mutating func declareDead(_ id: ServerID, _ session: SessionNumber, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let server = try activeServer(id)
         guard server.session == session || session == .none, let boot = server.boot else {
-            throw Refused(
-                .staleSession,
-                """
-                Server \(server.name) was not declared dead, because its agent has reconnected in the meantime. Check the server's current \
-                status: `ovm server show \(server.name)`.
-                """)
+            throw Refused(.staleSession, .agentReconnected(server: server.name))
         }
         guard server.death == nil else { return .none }
         guard directory[id].isHeard || session != .none && (server.blockedReason == nil || !server.isReachable) else {
-            throw Refused(
-                .serverAlive,
-                """
-                Server \(server.name) cannot be declared dead, because its agent still answers. Its virtual machines may still run. Switch \
-                the server off, then try again in 10 seconds. To see why the pool cannot use it, run `ovm server show \(server.name)`.
-                """)
+            throw Refused(.serverAlive, .agentStillAnswers(server: server.name))
         }
         guard !directory[id].isHeard else {
-            throw Refused(
-                .serverAlive,
-                """
-                Server \(server.name) cannot be declared dead, because it was reachable a few seconds ago. If you have just switched the \
-                server off, try again in 10 seconds. To take a running server out of service, run \
-                `ovm server maintenance on \(server.name)`. Then migrate or stop its virtual machines, and shut the server down.
-                """)
+            throw Refused(.serverAlive, .serverWasJustReachable(server: server.name))
         }
         let ended = placements(on: id)
         let count = machines(on: id).count
-        let consequence =
-            count == 0
-            ? "The server had no virtual machines."
-            : "The server had \(count) virtual machine\(count == 1 ? "" : "s"), which the pool now treats as not running."
         // The session is closed first: nothing that follows may wait for this server.
         servers[id]?.death = DeathDeclaration(boot: boot, ended: ended)
         servers[id]?.isSessionOpen = false
         servers[id]?.blockedReason = nil
         servers[id]?.changedAt = appliedIndex
-        note(
-            entry, .server, server.name.text, .serverDeclaredDead,
-            "Server \(server.name) was declared dead. \(consequence)")
-        endMigrations(with: server, event: "was declared dead", wasBooted: true, entry)
-        endPlacements(on: id, "was declared dead", formerFacts: server.facts, entry)
-        leaveSavedStates(to: id, "was declared dead", entry)
+        note(entry, .server, server.name.text, .serverDeclaredDead, .serverWasDeclaredDead(server: server.name, count: count))
+        endMigrations(with: server, event: .wasDeclaredDead, wasBooted: true, entry)
+        endPlacements(on: id, .wasDeclaredDead, formerFacts: server.facts, entry)
+        leaveSavedStates(to: id, .wasDeclaredDead, entry)
         setUnmanagedDomains(of: id, to: [], entry)
-        endChoice(ofVoter: id, "declared dead", entry)
+        endChoice(ofVoter: id, isDead: true, entry)
         moveJobs(from: id, entry)
         return .none
     }
 
     /// Lets the pool choose its voters again, if an administrator had chosen this server.
-    mutating func endChoice(ofVoter id: ServerID, _ fate: String, _ entry: PoolEntry) {
+    mutating func endChoice(ofVoter id: ServerID, isDead: Bool, _ entry: PoolEntry) {
         guard settings.voters.contains(id) else { return }
         (settings.voters, settings.changedAt) = ([], appliedIndex)
-        note(entry, .pool, pool?.name ?? "", .settingChanged, "A chosen voter was \(fate), so the pool chooses its voters again.")
+        note(entry, .pool, pool?.name ?? "", .settingChanged, .chosenVoterGone(dead: isDead))
     }
 
     /// All placements, incoming migrations and leftovers on a server: the pool's domains that may exist there.
@@ -84,7 +62,7 @@ extension PoolState {
     /// - Parameters:
     ///   - event: the proof, after the server's name.
     ///   - formerFacts: the last facts from the time when the machines ran there.
-    mutating func endPlacements(on server: ServerID, _ event: String, formerFacts: ServerFacts?, _ entry: PoolEntry) {
+    mutating func endPlacements(on server: ServerID, _ event: Message, formerFacts: ServerFacts?, _ entry: PoolEntry) {
         for machine in machines(on: server).compactMap({ machines[$0] }) {
             let roots = Self.sharedRoots(of: machine, formerFacts)
             commit(machine.serverWasOff(event, sharedRoots: roots, directory), entry)
@@ -94,7 +72,7 @@ extension PoolState {
     /// Ends the wait for discarded saved states that this server had to delete.
     ///
     /// - Parameter event: the reason, after the server's name.
-    mutating func leaveSavedStates(to server: ServerID, _ event: String, _ entry: PoolEntry) {
+    mutating func leaveSavedStates(to server: ServerID, _ event: Message, _ entry: PoolEntry) {
         for machine in savedStatesToRemove(by: server) { commit(machine.leaveSavedState(event, directory), entry) }
     }
 }

@@ -12,13 +12,11 @@ extension PoolState {
     ///   - disks: the disks that the command adds.
     ///   - plan: the volumes that the command creates.
     func requireHostAccess(
-        to settings: [String]?, _ disks: [MachineDisk], creating plan: [PlannedVolume] = [], _ entry: PoolEntry
+        to settings: [HostSetting]?, _ disks: [MachineDisk], creating plan: [PlannedVolume] = [], _ entry: PoolEntry
     ) throws(Refused) {
         guard !mayReachHosts(entry.principal) else { return try checkVolumes(at: disks) }
         guard let settings else {
-            throw Refused(
-                .administratorNeeded,
-                "The agent that received the request is too old to check the configuration. Ask an administrator to update that agent.")
+            throw Refused(.administratorNeeded, .agentCannotCheckConfiguration)
         }
         let created = Set(plan.map { path(of: $0.volume) })
         let others = disks.filter { !created.contains(StoragePath.normalized($0.path)) }
@@ -30,64 +28,46 @@ extension PoolState {
         guard !foreign.isEmpty else {
             throw Refused(
                 .administratorNeeded,
-                """
-                Your values for these settings give access to the server itself, so they need an administrator: \
-                \(Self.phrases(for: settings)). \(Self.advice(against: settings))
-                """)
+                .settingsNeedAdministrator(settings: Self.messages(for: settings), remedy: Self.advice(against: settings)))
         }
         guard settings.isEmpty else {
             throw Refused(
-                .administratorNeeded,
-                """
-                Only an administrator may use \(Self.list(foreign)) as a disk. The vm.cfg also has settings that only an administrator may \
-                choose (\(Self.phrases(for: settings))). Ask an administrator to make this change.
-                """)
+                .administratorNeeded, .diskAndSettingsNeedAdministrator(paths: Self.list(foreign), settings: Self.messages(for: settings)))
         }
         let released = self.settings.allowedDiskPaths
-        let remedy: String
+        let remedy: Message
         if foreign.contains(where: isReleased) {
-            remedy = "Choose another disk, or ask an administrator to make this change."
+            remedy = .chooseAllowedDisk
         } else if !released.isEmpty {
-            remedy = "Use a disk in \(Self.list(released)) instead, or ask an administrator to make this change."
+            remedy = .useAllowedPath(paths: Self.list(released))
         } else if !repositories.isEmpty {
-            remedy = "Create a new disk with `ovm disk create`, or ask an administrator to make this change."
+            remedy = .createDiskInstead
         } else {
-            remedy =
-                """
-                Ask an administrator to add the disk for you. The administrator can also give all users access to the disk's folder (`ovm \
-                pool set --allow-disk-path FOLDER`).
-                """
+            remedy = .askAdministratorForDisk
         }
-        throw Refused(.administratorNeeded, "Only an administrator may use \(Self.list(foreign)) as a disk. \(remedy)")
-    }
-
-    private static func phrases(for settings: [String]) -> String {
-        PoolLimits.bounded(settings.prefix(PoolLimits.hostSettings).map(phrase).joined(separator: "; "))
-    }
-
-    /// Turns `disk xvda (script, format)` into "`script` and `format` for disk xvda", and `kernel` into "`kernel`".
-    private static func phrase(for setting: String) -> String {
-        // Words with a blank describe something, and are no key.
-        func quoted(_ words: Substring) -> String { words.contains(" ") ? String(words) : "`\(words)`" }
-        guard setting.hasSuffix(")"), let start = setting.firstIndex(of: "(") else { return quoted(setting[...]) }
-        let parameters = setting[start...].dropFirst().dropLast().split(separator: ",").map { quoted($0.drop { $0 == " " }) }
-        return "\(enumeration(parameters)) for \(setting[..<start].dropLast())"
+        throw Refused(.administratorNeeded, .diskNeedsAdministrator(paths: Self.list(foreign), remedy: remedy))
     }
 
     /// Tells a user how to do without settings that only an administrator may choose.
     ///
     /// - Parameter settings: each is a key, or a device with its parameters, such as `disk xvda (script, format)`.
-    private static func advice(against settings: [String]) -> String {
-        let parameters = settings.flatMap { setting -> [Substring] in
-            guard setting.hasPrefix("disk "), let start = setting.firstIndex(of: "(") else { return [""] }
-            return setting[start...].split { "(), ".contains($0) }
+    private static func advice(against settings: [HostSetting]) -> Message {
+        let ofDisks = settings.map { setting -> [String] in if case .disk(_, let parameters) = setting { parameters } else { [] } }
+        guard ofDisks.contains(where: { $0.contains("format") }) else { return .removeHostSettings }
+        return .convertDisk(otherSettings: ofDisks.contains { $0 != ["format"] })
+    }
+
+    private static func messages(for settings: [HostSetting]) -> [Message] {
+        settings.prefix(PoolLimits.hostSettings).map { setting in
+            switch setting {
+            case .key(let key): .hostSettingKey(key: key)
+            case .disk(let device, let parameters): .hostSettingOfDisk(parameters: parameters, device: device)
+            case .interface(let device, let parameters): .hostSettingOfInterface(parameters: parameters, device: device)
+            case .display: .hostSettingDisplay
+            case .invalidConfiguration: .hostSettingInvalid
+            case .more(let count): .more(count: count)
+            }
         }
-        guard parameters.contains("format") else { return "Remove these settings, or ask an administrator to make this change." }
-        // The user must not simply remove the format, because the image would then be read as raw.
-        let conversion =
-            "Users may attach only raw disks. Convert the disk file with `ovm disk import FILE`, and use the path of the new disk."
-        let others = parameters.allSatisfy { $0 == "format" } ? "" : " Remove the other listed settings."
-        return "\(conversion)\(others) If you cannot, ask an administrator to make this change."
     }
 
     /// Whether a person may choose everything in a configuration. Such a person is root on every server. A manager is not, and neither is
@@ -100,12 +80,7 @@ extension PoolState {
         for disk in disks {
             guard let volume = volumes.at(disk.path) else { continue }
             guard volume.kind == .disk || !disk.access.isWritten else {
-                throw Refused(
-                    .volumeStateForbids,
-                    """
-                    \(volume.subject) is read-only, but the request asks for write access. Set the access mode in the vm.cfg to `r`, or \
-                    use a writable disk.
-                    """)
+                throw Refused(.volumeStateForbids, .volumeIsReadOnly(kind: volume.kind, volume: volume.name))
             }
             switch volume.state {
             case .making, .ready, .resizing: break
@@ -140,12 +115,7 @@ extension PoolState {
             return machines.conflicting(with: access).contains { id in machines[id].map { !visibility.sees($0) } ?? false }
         }
         guard !foreign.isEmpty else { return }
-        throw Refused(
-            .administratorNeeded,
-            """
-            A virtual machine of another user already uses \(Self.list(foreign.map(\.path))). Choose another disk, or ask an \
-            administrator to make this change.
-            """)
+        throw Refused(.administratorNeeded, .diskOfOtherUser(paths: Self.list(foreign.map(\.path))))
     }
 
     /// Whether users may name this disk. The servers check links, because only they can see them.
@@ -159,8 +129,7 @@ extension PoolState {
     }
 
     /// Returns texts from a request as one text of limited length.
-    private static func list(_ texts: [String]) -> String {
-        let shown = texts.prefix(PoolLimits.hostSettings).joined(separator: ", ")
-        return PoolLimits.bounded(texts.count > PoolLimits.hostSettings ? "\(shown) and others" : shown)
+    private static func list(_ texts: [String]) -> Message {
+        .pathList(paths: Array(texts.prefix(PoolLimits.hostSettings)), incomplete: texts.count > PoolLimits.hostSettings)
     }
 }

@@ -11,8 +11,8 @@ extension PoolState {
         note(
             entry, .machine, machine.name.text, isOn ? .machineLocked : .machineUnlocked,
             isOn
-                ? "Virtual machine \(machine.name) was locked. The machine cannot be stopped, changed or deleted until it is unlocked."
-                : "Virtual machine \(machine.name) was unlocked.")
+                ? .machineWasLocked(vm: machine.name)
+                : .machineWasUnlocked(vm: machine.name))
         return .none
     }
 
@@ -25,27 +25,30 @@ extension PoolState {
     /// Refuses to cancel the start of a locked machine, because that destroys its new domain.
     func requireUnlocked(_ machine: VirtualMachine, toCancel task: PoolTask) throws(Refused) {
         guard case .start? = machine.placement?.order?.action else { return }
-        try requireUnlocked(machine, for: "stopped")
+        try requireUnlocked(machine, for: .stop)
     }
 
-    private func requireUnlocked(_ machine: VirtualMachine, for deed: String) throws(Refused) {
+    private func requireUnlocked(_ machine: VirtualMachine, for deed: LockedDeed) throws(Refused) {
         guard machine.isLocked else { return }
-        throw Refused(
-            .machineLocked,
-            "Virtual machine \(machine.name) is locked and cannot be \(deed). Unlock it first: `ovm vm unlock \(machine.name)`.")
+        throw Refused(.machineLocked, .machineLocked(vm: machine.name, operation: deed))
     }
+}
+
+/// The operations that a lock forbids.
+private enum LockedDeed: String, MessageArgument {
+    case stop, reboot, pause, suspend, change, delete
 }
 
 extension MachineRequest {
     /// The request after "cannot be" if the lock of a machine refuses it. Nil if a locked machine allows it.
-    fileprivate var deedUnderLock: String? {
+    fileprivate var deedUnderLock: LockedDeed? {
         switch self {
-        case .stop: "stopped"
-        case .reboot: "rebooted"
-        case .pause: "paused"
-        case .suspend: "suspended"
-        case .change, .changeDevice, .resetStatus: "changed"
-        case .delete: "deleted"
+        case .stop: .stop
+        case .reboot: .reboot
+        case .pause: .pause
+        case .suspend: .suspend
+        case .change, .changeDevice, .resetStatus: .change
+        case .delete: .delete
         case .start, .unpause, .resume, .migrate, .putTag, .deleteTag, .openConsole, .lock, .assign: nil
         }
     }

@@ -10,12 +10,7 @@ extension PoolState {
         let server = try server(serverID, in: session)
         let machine = try existing(id)
         guard let placement = machine.placement, placement.server == serverID, placement.epoch == epoch else {
-            throw Refused(
-                .staleObservation,
-                """
-                Server \(server.name) sent an outdated report about virtual machine \(machine.name). The pool ignored the report. No \
-                action is needed.
-                """)
+            throw Refused(.staleObservation, .outdatedMachineReport(server: server.name, vm: machine.name))
         }
         commit(step(of: machine, after: observation), entry)
         return .none
@@ -28,14 +23,14 @@ extension PoolState {
         case .paused: machine.reported(isPaused: true, servers)
         case .suspended: machine.suspended(servers)
         case .stopped(let reason, let cause):
-            machine.stopped(reason, cause: PoolLimits.bounded(cause), sighting: sightingWords(of: machine.id), servers)
+            machine.stopped(reason, cause: cause.bounded, sighting: sightings(of: machine.id).first?.message, servers)
         case .ended(let reason, let isTooSoon): machine.ended(reason, isTooSoon: isTooSoon, servers)
         case .dumped(.made(let path)): machine.dumped(.made(path: PoolLimits.bounded(path)), servers)
-        case .dumped(.failed(let cause)): machine.dumped(.failed(cause: PoolLimits.bounded(cause)), servers)
+        case .dumped(.failed(let cause)): machine.dumped(.failed(cause: cause.bounded), servers)
         case .resized: machine.resized(servers)
         case .deviceChanged(let task): machine.deviceChanged(task, servers)
-        case .failed(let task, let cause): machine.failed(task, cause: PoolLimits.bounded(cause), servers)
-        case .waiting(let task, let cause): machine.waiting(task, cause: PoolLimits.bounded(cause), servers)
+        case .failed(let task, let cause): machine.failed(task, cause: cause.bounded, servers)
+        case .waiting(let task, let cause): machine.waiting(task, cause: cause.bounded, servers)
         }
     }
 
@@ -49,20 +44,15 @@ extension PoolState {
     }
 
     mutating func removedSavedState(
-        of id: VirtualMachineID, _ serverID: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch, failure: String?,
+        of id: VirtualMachineID, _ serverID: ServerID, _ session: SessionNumber, _ epoch: PlacementEpoch, failure: Message?,
         _ entry: PoolEntry
     ) throws(Refused) -> CommandResult {
         let server = try server(serverID, in: session)
         let machine = try existing(id)
         guard case .deletingSavedState(let savedState, _) = machine.phase, savedState.epoch == epoch, savedState.server == serverID else {
-            throw Refused(
-                .staleObservation,
-                """
-                Server \(server.name) sent an outdated report about the saved state of virtual machine \(machine.name). The pool ignored \
-                the report. No action is needed.
-                """)
+            throw Refused(.staleObservation, .outdatedSavedStateReport(server: server.name, vm: machine.name))
         }
-        commit(machine.savedStateDeleted(failure: failure.map(PoolLimits.bounded), directory), entry)
+        commit(machine.savedStateDeleted(failure: failure?.bounded, directory), entry)
         return .none
     }
 
@@ -72,18 +62,8 @@ extension PoolState {
             if case .suspended(let savedState) = machine.phase { savedState.server == server.id && savedState.root == nil } else { false }
         }
         guard let machine = held.first else { return }
-        let savedStates =
-            held.count > 1
-            ? "saved states of \(held.count) suspended virtual machines, including" : "saved state of suspended virtual machine"
         let isHeard = directory[server.id].isHeard
-        let silence = isHeard ? "" : " The server is unreachable."
-        let condition = isHeard ? "" : " when the server is back"
-        let target = held.count > 1 ? "each machine" : machine.name.text
-        throw Refused(
-            .serverInUse,
-            """
-            Server \(server.name) cannot be removed, because its local disk holds the memory \(savedStates) \(machine.name).\(silence) Either \
-            resume \(target)\(condition), or discard the saved memory with a forced stop: `ovm vm stop \(machine.name) --force`.
-            """)
+
+        throw Refused(.serverInUse, .serverHoldsSavedStates(server: server.name, count: held.count, vm: machine.name, heard: isHeard))
     }
 }

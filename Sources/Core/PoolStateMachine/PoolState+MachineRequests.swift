@@ -8,14 +8,14 @@ extension PoolState {
         let machine = try machine(id, for: .start)
         if case .master = entry.principal { return try startAutomatically(machine, entry) }
         try checkQuota(of: machine, needing: machine.requirements)
-        let (server, decision) = try choice(for: machine, "take", entry)
+        let (server, decision) = try choice(for: machine, .start, entry)
         return begin(machine.start(on: server.id, because: explain(decision, beside: machine), task: newTask, directory), entry)
     }
 
     mutating func resume(_ id: VirtualMachineID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let machine = try machine(id, for: .resume)
         try checkQuota(of: machine, needing: machine.requirements)
-        let (server, decision) = try choice(for: machine, "resume", entry)
+        let (server, decision) = try choice(for: machine, .resume, entry)
         return begin(machine.start(on: server.id, because: explain(decision, beside: machine), task: newTask, directory), entry)
     }
 
@@ -69,7 +69,7 @@ extension PoolState {
 
     private func check(_ mode: ShutdownMode) throws(Refused) {
         guard case .askThenDestroy(let timeout) = mode, !PoolLimits.stopTimeout.contains(timeout) else { return }
-        throw Refused(.invalidValue, "The shutdown timeout is out of range. Choose 1 second to 1 day, or use `--force`.")
+        throw Refused(.invalidValue, .shutdownTimeoutOutOfRange)
     }
 
     /// The reason why the machine cannot start or resume now, whatever the servers are. Nil if there is none.
@@ -84,8 +84,7 @@ extension PoolState {
             if machine.placement.map({ !without.contains($0.server) }) ?? true {
                 // The refusal of a real start advises a reboot, which nobody wants who only asks for an explanation.
                 guard machine.status != .running else {
-                    throw Refused(
-                        .machineStateForbids, "Virtual machine \(machine.name) already runs on server \(serverName(of: machine)).")
+                    throw Refused(.machineStateForbids, .machineAlreadyRuns(vm: machine.name, server: serverName(of: machine)))
                 }
                 try machine.require(machine.status == .suspended ? .resume : .start, directory)
             }
@@ -100,18 +99,18 @@ extension PoolState {
 
     /// Chooses a server for a machine. If no server can take it, the error has the reason of each one.
     private func choice(
-        for machine: VirtualMachine, _ verb: String, _ entry: PoolEntry
+        for machine: VirtualMachine, _ operation: MachineOperation, _ entry: PoolEntry
     ) throws(Refused) -> (server: Server, decision: PlacementDecision) {
-        try chosen(of: shown(decidePlacement(for: machine), to: visibility(of: entry.principal)), for: machine, verb)
+        try chosen(of: shown(decidePlacement(for: machine), to: visibility(of: entry.principal)), for: machine, operation)
     }
 
     func chosen(
-        of decision: PlacementDecision, for machine: VirtualMachine, _ verb: String
+        of decision: PlacementDecision, for machine: VirtualMachine, _ operation: MachineOperation
     ) throws(Refused) -> (server: Server, decision: PlacementDecision) {
         guard let chosen = decision.chosen, let server = servers[chosen] else {
             let reasons = Self.reasons(of: decision, limit: 8)
             let remedy = remedy(of: decision, for: machine)
-            throw Refused(.noServerFits, "No server can \(verb) virtual machine \(machine.name). \(reasons)\(remedy)")
+            throw Refused(.noServerFits, .noServerFits(operation: operation, vm: machine.name, reasons: reasons, remedy: remedy))
         }
         return (server, decision)
     }
@@ -119,32 +118,34 @@ extension PoolState {
     /// Returns the advice for a decision that has chosen no server.
     ///
     /// - Parameter target: the requested target of a migration.
-    func remedy(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String {
+    func remedy(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> Message {
         // The operator has asked for an unsuitable server, but another one fits.
-        if let best = decision.verdicts.first, case .score = best.finding { return "Choose another server, for example \(best.name)." }
+        if let best = decision.verdicts.first, case .score = best.finding { return Message.chooseAnotherServer(server: best.name) }
         // No other advice helps a machine that is too large for every server. But a suspended machine cannot be resized.
         if machine.status != .suspended, let excess = excess(of: machine.requirements, preferring: machine.preferredServers) {
-            return "Make the virtual machine smaller: `ovm vm set \(machine.name) \(excess.option)`."
+            return excess.remedy(for: machine.name)
         }
         return decision.remedy(for: machine.name, status: machine.status, source: machine.placement?.server, target: target)
     }
 
     /// One sentence for each of the first servers, with a space after it. The API finds these sentences by their first word, `Server`.
-    static func reasons(of decision: PlacementDecision, limit: Int) -> String {
-        let sentences = decision.verdicts.prefix(limit).compactMap { verdict -> String? in
+    static func reasons(of decision: PlacementDecision, limit: Int) -> Message {
+        let sentences = decision.verdicts.prefix(limit).compactMap { verdict -> Message? in
             guard case .refused(let refusal) = verdict.finding else { return nil }
-            return "Server \(verdict.name) \(refusal.message). "
+            return .serverRefuses(server: verdict.name, reason: refusal.message)
         }
         let rest = decision.verdicts.dropFirst(limit)
-        let subject = rest.first.map { rest.count == 1 ? "Server \($0.name)" : "Server \($0.name) and the remaining servers" }
-        return sentences.joined() + (subject.map { "\($0) cannot take the machine either. " } ?? "")
+        let others = rest.first.map { Message.furtherServersRefuse(server: $0.name, others: rest.count > 1) }
+        return .sequence(sentences + [others ?? .empty])
     }
 
     /// Describes a decision, for a text that is stored with the machine.
-    func explain(_ decision: PlacementDecision, beside machine: VirtualMachine) -> String {
+    func explain(_ decision: PlacementDecision, beside machine: VirtualMachine) -> Message {
         let shown = shown(decision, to: visibility(beside: machine))
-        let flaws = shown.verdicts.prefix(1).flatMap { best in best.brokenRules.map { "Choosing \(best.name) breaks \($0.breach)" } }
-        return ([decision.reasonOfChoice] + flaws).joined(separator: ". ")
+        let flaws = shown.verdicts.prefix(1).flatMap { best in
+            best.brokenRules.map { Message.choiceBreaksRule(server: best.name, breach: $0.breach) }
+        }
+        return .choiceExplained(reason: decision.reasonOfChoice, flaws: flaws)
     }
 
     /// The place for the memory of a machine, as a suspend would choose it now. Nil for a machine without a placement.
@@ -174,14 +175,9 @@ extension PoolState {
     /// - Parameter isForced: whether the machine may lose more than half of its memory.
     func checkResize(_ machine: VirtualMachine, to new: MachineRequirements, isForced: Bool) throws(Refused) {
         try machine.require(.resize, directory)
-        try machine.requireDevicesAtRest("resize the machine")
+        try machine.requireDevicesAtRest(before: .resize)
         guard new.memory >= min(Mebibytes(PoolLimits.runningMebibytes), machine.requirements.memory) else {
-            throw Refused(
-                .invalidValue,
-                """
-                Virtual machine \(machine.name) is running, and its guest would crash with only \(new.memory) of memory. \
-                Choose at least \(PoolLimits.runningMebibytes) MiB.
-                """)
+            throw Refused(.invalidValue, .memoryTooSmallForGuest(vm: machine.name, memory: new.memory, limit: PoolLimits.runningMebibytes))
         }
         try checkQuota(of: machine, needing: new, insteadOf: machine.reserved)
         if !isForced { try checkLoss(of: machine, to: new.memory) }
@@ -195,47 +191,29 @@ extension PoolState {
         let isMemoryMissing = new.memory > machine.reserved.memory && reserved.memory > facts.capacity
         let isProcessorMissing = new.virtualCPUs > machine.reserved.virtualCPUs && reserved.virtualCPUs > processors
         guard isMemoryMissing || isProcessorMissing else { return }
-        let (need, less) =
-            isMemoryMissing
-            ? ("\(reserved.memory) of memory, but the limit is \(facts.capacity)", "less memory")
-            : ("\(reserved.virtualCPUs) virtual CPUs, but the limit is \(processors)", "fewer CPUs")
         throw Refused(
             .noServerFits,
-            """
-            Server \(server.name) has no room for this change. Its virtual machines would need \(need). Choose \(less), or stop another \
-            virtual machine on that server.
-            """)
+            isMemoryMissing
+                ? .noMemoryForResize(server: server.name, needed: reserved.memory, limit: facts.capacity)
+                : .noProcessorsForResize(server: server.name, needed: reserved.virtualCPUs, limit: processors))
     }
 
     /// Refuses a size above the limits with which the machine was started.
     private func checkMaximum(_ machine: VirtualMachine, _ new: MachineRequirements) throws(Refused) {
         let limits = machine.requirements
-        let excess: (wanted: String, limit: String)? =
-            if new.memory > limits.maximumMemory {
-                ("\(new.memory)", "\(limits.maximumMemory) (`maxmem`)")
-            } else if new.virtualCPUs > limits.maximumVirtualCPUs {
-                ("\(new.virtualCPUs) virtual CPUs", "\(limits.maximumVirtualCPUs) (`maxvcpus`)")
-            } else {
-                nil
-            }
-        guard let excess else { return }
-        throw Refused(
-            .machineStateForbids,
-            """
-            Virtual machine \(machine.name) cannot grow to \(excess.wanted) while it runs, because it was started with a maximum of \
-            \(excess.limit). Stop the machine (`ovm vm stop \(machine.name)`), then repeat the change.
-            """)
+        guard new.memory <= limits.maximumMemory else {
+            throw Refused(.machineStateForbids, .aboveMaximumMemory(vm: machine.name, wanted: new.memory, limit: limits.maximumMemory))
+        }
+        guard new.virtualCPUs <= limits.maximumVirtualCPUs else {
+            throw Refused(
+                .machineStateForbids, .aboveMaximumProcessors(vm: machine.name, wanted: new.virtualCPUs, limit: limits.maximumVirtualCPUs))
+        }
     }
 
     /// Refuses a loss of more than half of the memory. The cause is often a wrong unit, and the guest would end its programs.
     private func checkLoss(of machine: VirtualMachine, to memory: Mebibytes) throws(Refused) {
         let present = machine.reserved.memory
         guard memory < machine.requirements.memory, memory + memory < present else { return }
-        throw Refused(
-            .forceNeeded,
-            """
-            Virtual machine \(machine.name) was not changed, because losing more than half of its memory (from \(present) to \(memory)) \
-            could crash it. If you accept this risk, add `--force`: `ovm vm set \(machine.name) --memory \(memory.count)M --force`.
-            """)
+        throw Refused(.forceNeeded, .memoryLossNeedsForce(vm: machine.name, present: present, memory: memory, mebibytes: memory.count))
     }
 }

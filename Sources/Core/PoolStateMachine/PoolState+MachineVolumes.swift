@@ -11,24 +11,13 @@ extension PoolState {
         for planned in plan {
             let (volume, path) = (planned.volume, path(of: planned.volume))
             guard let disk = requirements.disks.first(where: { StoragePath.normalized($0.path) == path }) else {
-                throw Refused(
-                    .invalidValue,
-                    """
-                    The vm.cfg does not contain \(PoolLimits.bounded(path)), the path of the new \(volume.mention). \
-                    Add this path to the `disk` list in the vm.cfg.
-                    """)
+                throw Refused(.invalidValue, .newVolumeNotInConfiguration(path: path, kind: volume.kind, volume: volume.name))
             }
             guard volume.kind != .iso || !disk.access.isWritten else {
-                throw Refused(
-                    .invalidValue,
-                    "The \(volume.mention) is read-only, but the configuration asks for write access. Set the access mode to `ro`.")
+                throw Refused(.invalidValue, .newVolumeIsReadOnly(kind: volume.kind, volume: volume.name))
             }
             guard volume.kind == .disk || volume.kind == .iso else {
-                throw Refused(
-                    .invalidValue,
-                    """
-                    Only disks and ISO files can be created together with a virtual machine. Remove "\(volume.name)" from the request.
-                    """)
+                throw Refused(.invalidValue, .volumeKindNotForMachine(volume: volume.name))
             }
         }
         return plan

@@ -12,10 +12,7 @@ extension PoolState {
         guard account.role < .manager else { return nil }
         throw Refused(
             .invalidValue,
-            """
-            Account \(account.name) is in several groups: \(names(of: account.groups)). \
-            Choose one of these groups, for example with `--group \(groups[first]?.name.text ?? "GROUP")`.
-            """)
+            .groupIsAmbiguous(account: account.name, groups: names(of: account.groups), group: groups[first]?.name.text ?? "GROUP"))
     }
 
     mutating func assign(
@@ -23,18 +20,18 @@ extension PoolState {
     ) throws(Refused) -> CommandResult {
         let machine = try existing(id)
         var changed = machine
-        var news: [String] = []
+        var (newOwner, newGroup) = (String?.none, GroupName?.none)
         if let owner {
             guard let account = accounts[try number(of: owner)] else { throw Self.notFound(owner) }
             changed.owner = account.id
-            if changed.owner != machine.owner { news.append("to account \(account.name)") }
+            if changed.owner != machine.owner { newOwner = account.name }
         }
         if let group {
             let target = try existingGroup(group)
             changed.group = target.id
-            if changed.group != machine.group { news.append("to group \"\(target.name)\"") }
+            if changed.group != machine.group { newGroup = target.name }
         }
-        guard !news.isEmpty else { return .none }
+        guard newOwner != nil || newGroup != nil else { return .none }
         if changed.group != machine.group, machine.usesQuota { try checkQuota(of: changed, needing: machine.reserved) }
         let disks = ownDisks(of: machine)
         if changed.group != machine.group {
@@ -46,8 +43,7 @@ extension PoolState {
             store(disk)
         }
         note(
-            entry, .machine, machine.name.text, .machineAssigned,
-            "Virtual machine \(machine.name) now belongs \(news.joined(separator: " and ")).")
+            entry, .machine, machine.name.text, .machineAssigned, .machineWasAssigned(vm: machine.name, account: newOwner, group: newGroup))
         return .none
     }
 
@@ -89,25 +85,19 @@ extension PoolState {
     ) throws(Refused) {
         guard let group = machine.group.flatMap({ groups[$0] }), group.quota != GroupQuota() else { return }
         let used = usage(of: group.id, without: machine.id)
-        func refusal(_ limit: String, _ used: String, _ needed: String, _ option: String, isTooLarge: Bool) -> Refused {
-            let remedy = isTooLarge ? "Make the machine smaller" : "Stop another virtual machine of the group"
-            let use = isTooLarge ? "Virtual" : "Its running virtual machines use \(used), and virtual"
-            return Refused(
-                .quotaExceeded,
-                """
-                Group "\(group.name)" has a quota of \(limit). \(use) machine \(machine.name) needs \(needed). \(remedy), or ask an \
-                administrator for a larger quota: `ovm group set \(group.name) \(option)`.
-                """)
-        }
         if let limit = group.quota.memory, new.memory > former?.memory ?? .zero, used.memory + new.memory > limit {
-            throw refusal(
-                "\(limit) of memory", "\(used.memory)", "\(new.memory)", "--memory \((used.memory + new.memory).count)M",
-                isTooLarge: new.memory > limit)
+            throw Refused(
+                .quotaExceeded,
+                .memoryQuotaExceeded(
+                    group: group.name, limit: limit, tooLarge: new.memory > limit, used: used.memory, vm: machine.name, needed: new.memory,
+                    mebibytes: (used.memory + new.memory).count))
         }
         if let limit = group.quota.virtualCPUs, new.virtualCPUs > former?.virtualCPUs ?? 0, used.virtualCPUs + new.virtualCPUs > limit {
-            throw refusal(
-                "\(limit) virtual CPUs", "\(used.virtualCPUs)", "\(new.virtualCPUs)", "--vcpus \(used.virtualCPUs + new.virtualCPUs)",
-                isTooLarge: new.virtualCPUs > limit)
+            throw Refused(
+                .quotaExceeded,
+                .processorQuotaExceeded(
+                    group: group.name, limit: limit, tooLarge: new.virtualCPUs > limit, used: used.virtualCPUs, vm: machine.name,
+                    needed: new.virtualCPUs, total: used.virtualCPUs + new.virtualCPUs))
         }
     }
 }

@@ -10,7 +10,7 @@ extension PoolState {
         switch entry.command {
         case .machine(let machine, let request):
             guard let found = self.machine(machine), reach.visibility.sees(found) else { throw Self.notFound(machine) }
-            guard reach.own.sees(found) else { throw Self.notOwner(of: "virtual machine", entry) }
+            guard reach.own.sees(found) else { throw Self.notOwner(of: PoolObjectKind.machine, entry) }
             // A manager can give a machine to an account outside its group. That account must not take the machine away from the group.
             if case .assign = request, let group = found.group, !account.groups.contains(group) {
                 throw Self.notAllowed(entry, without: .manager)
@@ -21,13 +21,13 @@ extension PoolState {
         case .createTemplate(let definition): try check(definition.group, of: account)
         case .volume(let reference, let request):
             guard let volume = volume(reference), reach.visibility.sees(volume) else { throw Self.notFound(reference) }
-            guard reach.own.sees(volume.owners) else { throw Self.notOwner(of: volume.kind.noun, entry) }
+            guard reach.own.sees(volume.owners) else { throw Self.notOwner(of: volume.kind, entry) }
             guard case .assign(let group) = request else { return }
             guard volume.group.map(account.groups.contains) ?? true else { throw Self.notAllowed(entry, without: .manager) }
             try check(group, of: account)
         case .template(let reference, _):
             guard let template = template(reference), reach.visibility.sees(template) else { throw Self.notFound(reference) }
-            guard reach.own.sees(template.owners) else { throw Self.notOwner(of: "template", entry) }
+            guard reach.own.sees(template.owners) else { throw Self.notOwner(of: PoolObjectKind.template, entry) }
         case .rule(let rule, _): try check(rule, reach, entry)
         case .createRule(let definition): try check(definition, reach, entry)
         case .cancelTask(let task):
@@ -77,12 +77,7 @@ extension PoolState {
             guard reach.own.sees(machine) else { throw Self.notAllowed(entry, without: .manager) }
         }
         guard definition.tags.isEmpty else {
-            throw Refused(
-                .notAllowed,
-                """
-                You need the role `manager` to use tags in a rule, because tags can also select virtual machines of other groups. Choose \
-                the virtual machines by name, or ask someone with that role.
-                """)
+            throw Refused(.notAllowed, .tagsInRuleNeedManager)
         }
     }
 }

@@ -3,41 +3,36 @@ import PoolModel
 
 extension PoolState {
     mutating func createPool(_ foundation: PoolFoundation, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        guard pool == nil else { throw Refused(.poolExists, "The pool already exists. Nothing needs to be done.") }
-        let characters = "letters, digits, dots, hyphens or underscores. Begin with a letter or digit."
+        guard pool == nil else { throw Refused(.poolExists, .poolAlreadyExists) }
         guard NameRule.accepts(foundation.name, longest: 63) else {
-            throw Refused(.invalidValue, "The pool's name is not allowed. Use 1 to 63 \(characters)")
+            throw Refused(.invalidValue, .poolNameInvalid)
         }
         guard NameRule.accepts(foundation.account.name, longest: 64) else {
-            throw Refused(.invalidValue, "The first account's name is not allowed. Use 1 to 64 \(characters)")
+            throw Refused(.invalidValue, .firstAccountNameInvalid)
         }
         guard foundation.account.role == .administrator, foundation.account.lifetimeMilliseconds == nil else {
-            throw Refused(
-                .invalidValue, "The first account must be an administrator and must not expire. Create the pool with such an account.")
+            throw Refused(.invalidValue, .firstAccountNotAdministrator)
         }
         pool = PoolSummary(pool: foundation.pool, name: foundation.name, authority: foundation.authority)
         let server = add(foundation.founder)
         store(newAccount(foundation.account, groups: []))
-        note(entry, .pool, foundation.name, .poolCreated, "Pool \"\(foundation.name)\" was created on server \(foundation.founder.name).")
+        note(entry, .pool, foundation.name, .poolCreated, .poolWasCreated(pool: foundation.name, server: foundation.founder.name))
         return .server(server)
     }
 
     mutating func raiseFormat(_ version: Int, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard version > formatVersion else {
-            throw Refused(.formatNotRaised, "The pool already uses data format \(formatVersion). Nothing needs to be done.")
+            throw Refused(.formatNotRaised, .formatAlreadyUsed(version: formatVersion))
         }
         let unready = activeServers.filter { $0.formatVersion < version }
         guard unready.isEmpty else { throw Self.unsupported(format: version, by: unready) }
         formatVersion = version
-        note(entry, .pool, pool?.name ?? "", .formatRaised, "The pool now uses data format \(version).")
+        note(entry, .pool, pool?.name ?? "", .formatRaised, .formatWasRaised(version: version))
         return .none
     }
 
     static func unsupported(format version: Int, by servers: [Server]) -> Refused {
-        let names = servers.map(\.name.text).joined(separator: ", ")
-        return Refused(
-            .formatNotRaised,
-            "Data format \(version) is not supported by these servers: \(names). Install the newest agent on them first.")
+        Refused(.formatNotRaised, .formatNotSupported(version: version, servers: servers.map(\.name)))
     }
 
     /// Records that an operator started the pool again on one server. The servers that were left out must join again.
@@ -45,13 +40,12 @@ extension PoolState {
         guard case .master(let survivor) = entry.principal else { return .none }
         let left = lost.compactMap { servers[$0] }.filter { !$0.isRemoved && $0.id != survivor }
         let names = left.map(\.name).sorted().map(\.text)
-        let told = names.prefix(10).joined(separator: ", ") + (names.count > 10 ? " and \(names.count - 10) more" : "")
+
         note(
             entry, .pool, pool?.name ?? "", .poolRecovered,
-            """
-            The pool was recovered from the data of server \(servers[survivor]?.name.text ?? "\(survivor)"). These servers are no longer \
-            in the pool: \(told). Changes that were stored only on those servers are lost.
-            """)
+            .poolWasRecovered(
+                server: servers[survivor]?.name.text ?? survivor.description, lost: Array(names.prefix(10)), rest: max(0, names.count - 10))
+        )
         for server in left {
             servers[server.id]?.leaveOut()
             servers[server.id]?.blockedReason = nil
@@ -83,14 +77,12 @@ extension PoolState {
         for reference in references.prefix(PoolLimits.servers) {
             let server = try activeServer(try number(of: reference))
             guard directory[server.id].isHeard else {
-                throw Refused(
-                    .invalidValue,
-                    "Server \(server.name) is not connected, so it cannot vote. Choose among the active servers of `ovm server ls`.")
+                throw Refused(.invalidValue, .voterNotConnected(server: server.name))
             }
             chosen.insert(server.id)
         }
         guard references.isEmpty || chosen.count == references.count && PoolLimits.voterLimits.contains(chosen.count) else {
-            throw Refused(.invalidValue, "The voters must be 1, 3, 5 or 7 different servers. Choose them from `ovm server ls`.")
+            throw Refused(.invalidValue, .votersInvalid)
         }
         return chosen.sorted()
     }
@@ -109,33 +101,17 @@ extension PoolState {
     private func checkAllowedDiskPaths(_ change: PoolSettingsChange) throws(Refused) {
         for path in change.allowedDiskPaths + change.disallowedDiskPaths {
             guard StoragePath.isAbsolute(path), !StoragePath.climbs(path), path.utf8.count <= PoolLimits.pathBytes else {
-                throw Refused(
-                    .invalidValue,
-                    """
-                    The disk path is invalid. Enter an absolute path such as /OVS/users, without ".." and \
-                    with at most \(PoolLimits.pathBytes) bytes.
-                    """)
+                throw Refused(.invalidValue, .allowedPathInvalid(limit: PoolLimits.pathBytes))
             }
         }
         if let folder = change.allowedDiskPaths.map({ StoragePath.normalized($0) }).first(where: Self.systemFolders.contains) {
-            throw Refused(
-                .invalidValue,
-                """
-                The folder \(folder) contains system files, so you cannot allow users to keep disks there. \
-                Choose a folder that contains only disks.
-                """
-            )
+            throw Refused(.invalidValue, .systemFolderNotAllowed(folder: folder))
         }
         let count = change.allowedDiskPaths.count + change.disallowedDiskPaths.count
         let present = Self.paths(settings.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
         for path in change.disallowedDiskPaths { try requireReleased(StoragePath.normalized(path), remaining: present) }
         guard max(count, present.count) <= PoolLimits.allowedDiskPaths else {
-            throw Refused(
-                .invalidValue,
-                """
-                You can allow at most \(PoolLimits.allowedDiskPaths) paths. Add fewer paths, or remove one first: `ovm pool set \
-                --disallow-disk-path PATH`.
-                """)
+            throw Refused(.invalidValue, .tooManyAllowedPaths(limit: PoolLimits.allowedDiskPaths))
         }
     }
 
@@ -143,76 +119,53 @@ extension PoolState {
     private func requireReleased(_ path: String, remaining: [String]) throws(Refused) {
         guard !settings.allowedDiskPaths.contains(path) else { return }
         guard let folder = settings.allowedDiskPaths.first(where: { remaining.contains($0) && StoragePath.isBelow(path, $0) }) else {
-            throw Refused(
-                .invalidValue,
-                "\(PoolLimits.bounded(path)) is not one of the allowed paths. Run `ovm pool settings` to see these paths.")
+            throw Refused(.invalidValue, .pathIsNotAllowed(path: path))
         }
-        throw Refused(
-            .invalidValue,
-            """
-            \(PoolLimits.bounded(path)) is inside the allowed folder \(PoolLimits.bounded(folder)). You can only disallow the whole \
-            folder: `ovm pool set --disallow-disk-path \(PoolLimits.bounded(folder).shellWord)`.
-            """)
+        throw Refused(.invalidValue, .pathInsideAllowedFolder(path: path, folder: folder))
     }
 
     private func check(_ change: PoolSettingsChange) throws(Refused) {
         try checkAllowedDiskPaths(change)
         if let ratio = change.overcommitRatio, !PoolLimits.overcommitRatio.contains(ratio) {
-            throw Refused(
-                .invalidValue, "The CPU overcommit ratio must be from 1 to 64, but the request has \(ratio). Choose a ratio in this range.")
+            throw Refused(.invalidValue, .overcommitRatioOutOfRange(ratio: ratio))
         }
         if let limit = change.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw Refused(.invalidValue, "The maximum number of voting servers cannot be \(limit). Choose 1, 3, 5 or 7.")
+            throw Refused(.invalidValue, .voterLimitInvalid(limit: limit))
         }
         if let time = change.voterReplacement {
             let seconds = time.components.seconds
             guard time == .seconds(seconds), PoolLimits.voterReplacementSeconds.contains(Int(seconds)) else {
-                throw Refused(
-                    .invalidValue,
-                    "The setting `voter-replacement` must be from 10 seconds to 30 days. Choose a delay in this range, in whole seconds.")
+                throw Refused(.invalidValue, .voterReplacementOutOfRange)
             }
         }
     }
 
     private mutating func noteSettings(changedFrom former: PoolSettings, _ entry: PoolEntry) {
-        var texts: [String] = []
+        var changes: [Message] = []
         if settings.voters != former.voters {
-            let names = Self.enumeration(settings.voters.map { directory[$0].name })
-            texts.append(settings.voters.isEmpty ? "The pool now chooses its voters itself." : "The chosen voters are now \(names).")
+            let names = settings.voters.map { directory[$0].name }
+            changes.append(settings.voters.isEmpty ? .votersChosenByPool : .votersChosen(servers: names))
         }
         if settings.overcommitRatio != former.overcommitRatio {
-            texts.append("The CPU overcommit ratio was changed from \(former.overcommitRatio) to \(settings.overcommitRatio).")
+            changes.append(.overcommitRatioChanged(former: former.overcommitRatio, ratio: settings.overcommitRatio))
         }
         if settings.voterLimit != former.voterLimit {
-            texts.append(
-                """
-                The maximum number of servers that vote for the master was changed from \(former.voterLimit) to \(settings.voterLimit).
-                """)
+            changes.append(.voterLimitChanged(former: former.voterLimit, limit: settings.voterLimit))
         }
         if settings.voterReplacement != former.voterReplacement {
             let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            texts.append(
-                """
-                The setting --voter-replacement was changed from \(before) s to \(now) s.
-                """)
+            changes.append(.voterReplacementChanged(former: before, seconds: now))
         }
         for path in settings.allowedDiskPaths where !former.allowedDiskPaths.contains(path) {
-            texts.append(
-                "Accounts with the role `user` or `manager` are now allowed to attach disk files from \(PoolLimits.bounded(path)).")
+            changes.append(.diskPathAllowed(path: path))
         }
         for path in former.allowedDiskPaths where !settings.allowedDiskPaths.contains(path) {
             if settings.allowedDiskPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
-                texts.append(
-                    """
-                    \(PoolLimits.bounded(path)) was removed from the user disk paths (the folders in which users may keep disks). Users \
-                    can still use the folder, because a parent folder is in that list.
-                    """)
+                changes.append(.diskPathStillCovered(path: path))
                 continue
             }
-            texts.append(
-                "Accounts with the role `user` or `manager` are no longer allowed to attach disk files from \(PoolLimits.bounded(path))."
-            )
+            changes.append(.diskPathDisallowed(path: path))
         }
-        for text in texts { note(entry, .pool, pool?.name ?? "", .settingChanged, text) }
+        for change in changes { note(entry, .pool, pool?.name ?? "", .settingChanged, change) }
     }
 }

@@ -16,7 +16,7 @@ extension PoolState {
         case .numbered(let id): return id
         case .named(let name):
             guard let server = server(named: name) else {
-                throw Refused(.serverNotFound, "There is no server \(name) in the pool. `ovm server ls` lists the servers.")
+                throw Refused(.serverNotFound, .noSuchServer(server: name))
             }
             return server.id
         }
@@ -52,36 +52,34 @@ extension PoolState {
 
     static func notFound(_ reference: MachineReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.machineNotFound, "The requested virtual machine does not exist. `ovm vm ls` lists the virtual machines.")
+            return Refused(.machineNotFound, .machineIsGone)
         }
-        return Refused(.machineNotFound, "There is no virtual machine \(name). `ovm vm ls` lists the virtual machines.")
+        return Refused(.machineNotFound, .noSuchMachine(vm: name))
     }
 
     static func notFound(_ reference: RuleReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.ruleNotFound, "The requested rule does not exist. `ovm rule ls` lists the rules.")
+            return Refused(.ruleNotFound, .ruleIsGone)
         }
-        return Refused(.ruleNotFound, "There is no rule \"\(name)\". `ovm rule ls` lists the rules.")
+        return Refused(.ruleNotFound, .noSuchRule(rule: name))
     }
 
     static func notFound(_ reference: AccountReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.accountNotFound, "The requested account does not exist. `ovm account ls` lists the accounts.")
+            return Refused(.accountNotFound, .accountIsGone)
         }
-        return Refused(.accountNotFound, "There is no account \(name.prefix(64)). `ovm account ls` lists the accounts.")
+        return Refused(.accountNotFound, .noSuchAccount(account: name.prefix(64)))
     }
 
     static func notFound(_ reference: GroupReference) -> Refused {
         guard case .named(let name) = reference else {
-            return Refused(.groupNotFound, "The request refers to a group that does not exist. `ovm group ls` lists the groups.")
+            return Refused(.groupNotFound, .groupIsGone)
         }
-        return Refused(.groupNotFound, "There is no group \"\(name)\". `ovm group ls` lists the groups.")
+        return Refused(.groupNotFound, .noSuchGroup(group: name))
     }
 
     static func notFound(_ task: TaskID) -> Refused {
-        Refused(
-            .taskNotFound,
-            "There is no task \(task). The pool keeps only the newest \(PoolLimits.tasks) tasks, and `ovm task ls` lists them.")
+        Refused(.taskNotFound, .noSuchTask(task: task, limit: PoolLimits.tasks))
     }
 
     // MARK: Looking

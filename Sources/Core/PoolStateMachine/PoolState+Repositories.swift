@@ -21,8 +21,8 @@ extension PoolState {
 
     func existing(_ reference: RepositoryReference) throws(Refused) -> Repository {
         guard let repository = repository(reference) else {
-            let name = if case .named(let name) = reference { "repository \"\(name)\"" } else { "repository for this request" }
-            throw Refused(.repositoryNotFound, "There is no \(name). `ovm storage ls` lists the repositories.")
+
+            throw Refused(.repositoryNotFound, .noSuchRepository(repository: reference.name))
         }
         return repository
     }
@@ -39,25 +39,19 @@ extension PoolState {
         }
         try requireFree(definition.name)
         guard repositories.count < PoolLimits.repositories else {
-            throw Refused(
-                .tooManyRepositories, "The pool has reached its limit of \(PoolLimits.repositories) repositories. Remove some first.")
+            throw Refused(.tooManyRepositories, .repositoryLimitReached(limit: PoolLimits.repositories))
         }
 
         let server = try definition.server.map { (reference) throws(Refused) in try activeServer(try number(of: reference)) }
         if let server, !server.roles.contains(.utility) {
-            throw Refused(
-                .invalidValue,
-                """
-                Server \(server.name) lacks the role `utility`, so it cannot add a repository. Choose a server with that role from \
-                `ovm server ls`.
-                """)
+            throw Refused(.invalidValue, .serverLacksUtilityRole(server: server.name))
         }
         try RepositoryReview(self).check(definition.place, on: server)
         let id = RepositoryID(appliedIndex.number)
         store(Repository(id: id, name: definition.name, place: definition.place, job: newTask))
         note(
             entry, .repository, definition.name.text, .repositoryAdded,
-            "Repository \"\(definition.name)\" (\(definition.place.words)) is being added to the pool.")
+            .repositoryBeingAdded(repository: definition.name, kind: definition.place.kind, location: definition.place.location))
         return beginJob(
             .prepareRepository, about: .repository(id), named: definition.name.text, nil,
             [definition.takesOver ? .takeOver(id) : .prepare(id)], onlyServer: server?.id, entry)
@@ -65,38 +59,33 @@ extension PoolState {
 
     private func requireFree(_ name: RepositoryName) throws(Refused) {
         guard repository(.named(name)) == nil else {
-            throw Refused(
-                .repositoryNameTaken,
-                """
-                There is already a repository named "\(name)". Choose another name, or look at that repository: `ovm storage show \(name)`.
-                """)
+            throw Refused(.repositoryNameTaken, .repositoryExists(repository: name))
         }
     }
 
     /// Takes the identity that the storage has. The storage can already be a repository of this pool.
     ///
     /// - Returns: the cause of a failure.
-    mutating func prepared(_ id: RepositoryID, _ findings: StorageFindings, _ entry: PoolEntry) -> String? {
+    mutating func prepared(_ id: RepositoryID, _ findings: StorageFindings, _ entry: PoolEntry) -> Message? {
         guard var repository = repositories[id] else { return nil }
         let identity = findings.identity ?? repository.place.identity
         if let other = repositories.values.first(where: { $0.id != id && $0.place.identity == identity }) {
-            let cause =
-                "This storage is already in the pool as repository \"\(other.name)\". `ovm storage show \(other.name)` shows the details."
+            let cause = Message.storageAlreadyInPool(repository: other.name)
             unprepared(id, cause, entry)
             return cause
         }
         repository.place = RepositoryPlace(kind: repository.place.kind, location: repository.place.location, identity: identity)
         repository.job = nil
         store(repository)
-        note(entry, .repository, repository.name.text, .repositoryReady, "Repository \"\(repository.name)\" is ready.")
+        note(entry, .repository, repository.name.text, .repositoryReady, .repositoryIsReady(repository: repository.name))
         return nil
     }
 
     /// Takes a repository out of the pool that could not be prepared.
-    mutating func unprepared(_ id: RepositoryID, _ cause: String, _ entry: PoolEntry) {
+    mutating func unprepared(_ id: RepositoryID, _ cause: Message, _ entry: PoolEntry) {
         guard let repository = repositories[id], repository.job != nil else { return }
         storage.change { $0.repositories[id] = nil }
-        note(entry, .repository, repository.name.text, .repositoryRemoved, "Repository \"\(repository.name)\" was not added. \(cause)")
+        note(entry, .repository, repository.name.text, .repositoryRemoved, .repositoryNotAdded(repository: repository.name, cause: cause))
     }
 
     // MARK: Changing
@@ -114,59 +103,54 @@ extension PoolState {
             store(repository)
             // The event is added under both names, because people search for either.
             for object in [former, name] {
-                note(entry, .repository, object.text, .repositoryChanged, "Repository \"\(former)\" was renamed to \"\(name)\".")
+                note(entry, .repository, object.text, .repositoryChanged, .repositoryRenamed(former: former, repository: name))
             }
         case .overcommit(let percent):
             guard PoolLimits.overcommitPercents.contains(percent) else {
-                throw Refused(.invalidValue, "The limit of \(percent) % is not possible. Choose 100 to 10000.")
+                throw Refused(.invalidValue, .repositoryOvercommitOutOfRange(percent: percent))
             }
             repository.overcommitPercent = percent
             store(repository)
-            let news = "The disks in repository \"\(repository.name)\" may now have \(percent) % of its capacity together."
+            let news = Message.repositoryOvercommitChanged(repository: repository.name, percent: percent)
             note(entry, .repository, repository.name.text, .repositoryChanged, news)
         case .emptyBin:
             try requireRoomForJob()
-            return emptyBin(of: repository, because: "", entry)
+            return emptyBin(of: repository, isFull: false, entry)
         case .remove: try remove(repository, entry)
         }
         return .none
     }
 
-    private mutating func emptyBin(of repository: Repository, because reason: String, _ entry: PoolEntry) -> CommandResult {
-        let news = "The bin of repository \"\(repository.name)\" is being emptied\(reason). Its deleted disks cannot be restored any more."
+    private mutating func emptyBin(of repository: Repository, isFull: Bool, _ entry: PoolEntry) -> CommandResult {
+        let news = Message.binBeingEmptied(repository: repository.name, full: isFull)
         note(entry, .repository, repository.name.text, .repositoryChanged, news)
         return beginJob(.emptyBin, about: .repository(repository.id), named: repository.name.text, nil, [.emptyBin(repository.id)], entry)
     }
 
     /// Removes a repository with all its volumes from the state. The files stay.
     private mutating func remove(_ repository: Repository, _ entry: PoolEntry) throws(Refused) {
-        func refusal(_ reason: String, _ remedy: String) -> Refused {
-            Refused(.repositoryInUse, "Repository \"\(repository.name)\" cannot be removed, because \(reason). \(remedy)")
-        }
         let jobs = jobs(on: repository.id)
         if let job = jobs.first(where: { $0.server != nil }) {
-            throw refusal("task \(job.id) is using it", "Wait until the task has ended: `ovm task watch \(job.id)`.")
+            throw Refused(.repositoryInUse, .repositoryUsedByTask(repository: repository.name, task: job.id))
         }
         let users = volumes.of(repository.id).compactMap { volumes[$0] }.flatMap { machines(having: $0) }
         let user = users.compactMap { machines.stored($0)?.machine.name }.min()
-        if let user { throw refusal("virtual machine \(user) uses a disk in this repository", "Detach that disk, or delete \(user).") }
+        if let user { throw Refused(.repositoryInUse, .repositoryUsedByMachine(repository: repository.name, vm: user)) }
         let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
         if let template {
-            throw refusal("template \"\(template)\" has a disk in it", "Delete the template: `ovm template rm \(template)`.")
+            throw Refused(.repositoryInUse, .repositoryUsedByTemplate(repository: repository.name, template: template))
         }
         // No server can do these jobs. They must not keep a lost repository in the pool.
         for job in jobs {
-            let cause =
+            let cause: Message =
                 repository.job == job.id
-                ? "Somebody removed the repository while it was still being set up."
-                : "It needed repository \"\(repository.name)\", which somebody has removed from the pool."
+                ? .repositoryRemovedDuringSetup
+                : .neededRepositoryRemoved(repository: repository.name)
             giveUp(job, cause, entry)
         }
         for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
         storage.change { $0.repositories[repository.id] = nil }
-        note(
-            entry, .repository, repository.name.text, .repositoryRemoved,
-            "Repository \"\(repository.name)\" was removed from the pool. Its files were kept.")
+        note(entry, .repository, repository.name.text, .repositoryRemoved, .repositoryWasRemoved(repository: repository.name))
     }
 
     // MARK: Fullness
@@ -184,14 +168,14 @@ extension PoolState {
         let present = RepositoryRoom(self).fullness(of: identities)
         for repository in repositories.values.sorted(by: { $0.id < $1.id }) where former[repository.id] != present[repository.id] {
             guard let space = space(of: repository) else { continue }
-            let state = "is \(space.usedPercent) % full (\(space.free) free)."
-            let text =
+            let message: Message =
                 present[repository.id] == nil
-                ? "has enough space again. It \(state)" : "\(state) Delete unused disks, ISO files or templates, or add storage."
-            note(entry, .repository, repository.name.text, .repositoryFilling, "Repository \"\(repository.name)\" \(text)")
+                ? .repositoryHasSpaceAgain(repository: repository.name, percent: space.usedPercent, free: space.free)
+                : .repositoryIsFilling(repository: repository.name, percent: space.usedPercent, free: space.free)
+            note(entry, .repository, repository.name.text, .repositoryFilling, message)
         }
         guard let full = RepositoryRoom(self).repositoryToRelieve(facts.repositories.filter(changed.contains)) else { return }
-        _ = emptyBin(of: full, because: ", because 95 % of the space are used", entry)
+        _ = emptyBin(of: full, isFull: true, entry)
     }
 }
 
@@ -209,14 +193,4 @@ extension Server {
     }
 
     package func sees(_ identity: UniqueIdentifier) -> Bool { sighting(of: identity) != nil }
-}
-
-extension RepositoryPlace {
-    /// The place as a part of a sentence.
-    fileprivate var words: String {
-        switch kind {
-        case .folder: "the folder \(location)"
-        case .thinPool: "the thin pool \(location)"
-        }
-    }
 }

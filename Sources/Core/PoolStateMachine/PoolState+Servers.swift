@@ -16,7 +16,7 @@ extension PoolState {
 
     func activeServer(_ id: ServerID) throws(Refused) -> Server {
         guard let server = servers[id], !server.isRemoved else {
-            throw Refused(.serverNotFound, "The requested server is not in the pool. `ovm server ls` lists the servers.")
+            throw Refused(.serverNotFound, .serverIsGone)
         }
         return server
     }
@@ -25,9 +25,7 @@ extension PoolState {
     func server(_ id: ServerID, in session: SessionNumber) throws(Refused) -> Server {
         let server = try activeServer(id)
         guard server.session == session, server.isSessionOpen else {
-            throw Refused(
-                .staleSession,
-                "Server \(server.name) sent a report from an earlier connection to the pool. The report was ignored. No action is needed.")
+            throw Refused(.staleSession, .reportOfEarlierSession(server: server.name))
         }
         return server
     }
@@ -37,12 +35,7 @@ extension PoolState {
     mutating func openSession(_ hello: ServerHello, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         var server = try activeServer(hello.server)
         guard server.storage == hello.storage, !server.mustJoinAgain else {
-            throw Refused(
-                .serverStorageChanged,
-                """
-                Server \(server.name) no longer has the data directory with which it joined the pool. Remove the server from the pool, \
-                then join it again.
-                """)
+            throw Refused(.serverStorageChanged, .dataDirectoryChanged(server: server.name))
         }
         guard server.mayRun(on: hello.hardware) else {
             throw Refused(.serverHardwareChanged, server.refusal(ofHardware: hello.hardware))
@@ -52,11 +45,7 @@ extension PoolState {
         // The agent was replaced by an older one while the format was raised. It ends when it applies that entry.
         guard hello.formatVersion >= formatVersion else { throw Self.unsupported(format: formatVersion, by: [server]) }
         guard hello.session == server.session.next else {
-            throw Refused(
-                .staleSession,
-                """
-                The agent of server \(server.name) tried to connect with outdated pool data. The agent will try again. No action is needed.
-                """)
+            throw Refused(.staleSession, .helloOutdated(server: server.name))
         }
         try checkFacts(hello.facts, agentVersion: hello.agentVersion)
         try checkUnmanagedDomains(hello.unmanagedDomains)
@@ -71,7 +60,7 @@ extension PoolState {
         server.boot = hello.boot
         server.run = hello.run
         endMigrations(
-            with: server, event: "\(wasBooted ? "rebooted" : "restarted its agent") during the migration", wasBooted: wasBooted, entry)
+            with: server, event: wasBooted ? .rebootedDuringMigration : .restartedAgentDuringMigration, wasBooted: wasBooted, entry)
         let isBoundNow = server.hardware == nil && hello.hardware != nil
         server.hardware = server.hardware ?? hello.hardware
         server.facts = hello.facts
@@ -79,24 +68,20 @@ extension PoolState {
         server.agentVersion = hello.agentVersion
         if let new = hello.addresses, new != ServerAddresses(peer: server.peerAddress, query: server.apiAddress) {
             (server.peerAddress, server.apiAddress, membersChangedAt) = (new.peer, new.query, appliedIndex)
-            note(entry, .server, server.name.text, .serverFacts, "Server \(server.name) has moved to \(new.peer) and \(new.query).")
+            note(
+                entry, .server, server.name.text, .serverFacts,
+                .serverMoved(server: server.name, peerAddress: new.peer, apiAddress: new.query))
         }
         server.isReachable = true
         server.changedAt = appliedIndex
         servers[server.id] = server
         requests[server.id] = RequestHistory()
-        let subject = wasBooted ? "Server \(server.name) has rebooted. Its agent" : "The agent of server \(server.name)"
-        note(entry, .server, server.name.text, .sessionOpened, "\(subject) has connected to the pool.")
+        note(entry, .server, server.name.text, .sessionOpened, .agentConnected(wasBooted: wasBooted, server: server.name))
         if isBoundNow, let hardware = server.hardware {
-            note(
-                entry, .server, server.name.text, .serverHardwareBound,
-                """
-                The pool has recorded the hardware UUID of server \(server.name) (\(hardware)). It will refuse any other computer that \
-                claims to be \(server.name).
-                """)
+            note(entry, .server, server.name.text, .serverHardwareBound, .hardwareRecorded(server: server.name, hardware: hardware))
         }
         // A new boot proves that all domains of the former boot are gone.
-        if wasBooted { endPlacements(on: server.id, "was powered off or rebooted", formerFacts: formerFacts, entry) }
+        if wasBooted { endPlacements(on: server.id, .wasPoweredOff, formerFacts: formerFacts, entry) }
         // In the same boot, the unmanaged domains of the former session may still exist. The new session reports all of them soon.
         setUnmanagedDomains(
             of: server.id, to: wasBooted ? hello.unmanagedDomains : Self.merged(server.unmanagedDomains, hello.unmanagedDomains), entry)
@@ -109,39 +94,30 @@ extension PoolState {
 
     mutating func release(_ id: ServerID, _ session: SessionNumber, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         let server = try self.server(id, in: session)
-        endMigrations(with: server, event: "aborted the migration, because its agent was stopped", wasBooted: false, entry)
+        endMigrations(with: server, event: .abortedMigration, wasBooted: false, entry)
         servers[id]?.isSessionOpen = false
         servers[id]?.changedAt = appliedIndex
-        note(
-            entry, .server, server.name.text, .sessionReleased,
-            "The agent of server \(server.name) was stopped. The server's virtual machines keep running.")
+        note(entry, .server, server.name.text, .sessionReleased, .agentWasStopped(server: server.name))
         for machine in machines(on: id).compactMap({ machines[$0] }) { commit(machine.taskInterrupted(directory), entry) }
         moveJobs(from: id, entry)
         return .none
     }
 
     mutating func blockSession(
-        _ id: ServerID, _ session: SessionNumber, _ blockedReason: String, _ entry: PoolEntry
+        _ id: ServerID, _ session: SessionNumber, _ blockedReason: Message, _ entry: PoolEntry
     ) throws(Refused) -> CommandResult {
         let server = try activeServer(id)
         guard server.session == session else {
-            throw Refused(
-                .staleSession,
-                """
-                Server \(server.name) sent a report from an earlier connection to the pool. The report was ignored. No action is \
-                needed.
-                """)
+            throw Refused(.staleSession, .reportOfEarlierSession(server: server.name))
         }
-        let blockedReason = PoolLimits.bounded(blockedReason)
+        let blockedReason = blockedReason.bounded
         guard server.isSessionOpen || server.blockedReason != blockedReason else { return .none }
-        if server.isSessionOpen { endMigrations(with: server, event: "restarted its agent during the migration", wasBooted: false, entry) }
+        if server.isSessionOpen { endMigrations(with: server, event: .restartedAgentDuringMigration, wasBooted: false, entry) }
         servers[id]?.isSessionOpen = false
         servers[id]?.blockedReason = blockedReason
         servers[id]?.isReachable = true
         servers[id]?.changedAt = appliedIndex
-        note(
-            entry, .server, server.name.text, .sessionBlocked,
-            "The pool cannot use server \(server.name) for now. \(blockedReason)")
+        note(entry, .server, server.name.text, .sessionBlocked, .serverBlocked(server: server.name, cause: blockedReason))
         moveJobs(from: id, entry)
         return .none
     }
@@ -179,23 +155,15 @@ extension PoolState {
         else {
             throw Refused(
                 .invalidValue,
-                """
-                The server has too many devices, or a device with a very long name. The limits are \(PoolLimits.cards) network cards, \
-                \(PoolLimits.bridges) bridges, \(PoolLimits.storageRoots) storage roots, and \(PoolLimits.factBytes) bytes for a name. \
-                Remove or rename some devices on the server.
-                """)
+                .tooManyServerDevices(
+                    cards: PoolLimits.cards, bridges: PoolLimits.bridges, storageRoots: PoolLimits.storageRoots,
+                    nameBytes: PoolLimits.factBytes))
         }
         guard facts.failedChecks.isWellFormed else {
-            throw Refused(
-                .invalidValue, "The server reports too many failed checks, or one with an invalid code. Report this as a bug in ovm.")
+            throw Refused(.invalidValue, .failedChecksInvalid)
         }
         guard facts.listedBytes <= PoolLimits.factsBytes else {
-            throw Refused(
-                .invalidValue,
-                """
-                The names of the server's network cards, bridges and storage roots are \(facts.listedBytes) bytes long in total, but the \
-                limit is \(PoolLimits.factsBytes). Use fewer or shorter names on the server.
-                """)
+            throw Refused(.invalidValue, .factsTooLarge(bytes: facts.listedBytes, limit: PoolLimits.factsBytes))
         }
     }
 
@@ -212,7 +180,7 @@ extension PoolState {
         }
         servers[id]?.isReachable = true
         servers[id]?.changedAt = appliedIndex
-        note(entry, .server, server.name.text, .serverReachable, "Server \(server.name) is reachable again.")
+        note(entry, .server, server.name.text, .serverReachable, .serverIsReachable(server: server.name))
         guard server.isSessionOpen else { return .none }
         beginWaitingTasks(on: server, entry)
         explainJobs(of: id)
@@ -224,8 +192,8 @@ extension PoolState {
     mutating func lose(_ server: Server, _ entry: PoolEntry) {
         servers[server.id]?.isReachable = false
         servers[server.id]?.changedAt = appliedIndex
-        if server.isReachable { note(entry, .server, server.name.text, .serverLost, "Server \(server.name) is unreachable.") }
-        endMigrations(to: server, event: "became unreachable", entry)
+        if server.isReachable { note(entry, .server, server.name.text, .serverLost, .serverIsUnreachable(server: server.name)) }
+        endMigrations(to: server, event: .becameUnreachable, entry)
         for machine in machines(on: server.id).compactMap({ machines[$0] }) { commit(machine.serverLost(directory), entry) }
         explainJobs(of: server.id)
     }
@@ -245,18 +213,18 @@ extension PoolState {
         note(
             entry, .server, server.name.text, isOn ? .maintenanceOn : .maintenanceOff,
             isOn
-                ? "Server \(server.name) is in maintenance and accepts no new virtual machines. \(whoIsLeft(on: id))"
-                : "Server \(server.name) is out of maintenance and can start virtual machines again.")
+                ? .maintenanceBegan(server: server.name, machines: whoIsLeft(on: id))
+                : .maintenanceEnded(server: server.name))
         assignWaitingJobs()
         return .none
     }
 
     /// The names of the first ten machines on a server, as a sentence.
-    private func whoIsLeft(on server: ServerID) -> String {
+    private func whoIsLeft(on server: ServerID) -> Message {
         let names = machines(on: server).compactMap { machines[$0]?.name }.sorted().map(\.text)
-        guard !names.isEmpty else { return "No virtual machine is left on the server." }
-        let rest = names.count > 10 ? " and \(names.count - 10) more" : ""
-        return "These virtual machines are still on the server: \(names.prefix(10).joined(separator: ", "))\(rest)."
+        guard !names.isEmpty else { return .noMachineLeft }
+
+        return .machinesLeft(vms: Array(names.prefix(10)), rest: max(0, names.count - 10))
     }
 
     mutating func remove(_ id: ServerID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
@@ -266,35 +234,31 @@ extension PoolState {
         guard bound.isEmpty else {
             let names = bound.prefix(5).compactMap { machines[$0]?.name.text }
             let first = names.first ?? "NAME"
-            let advice = "Migrate or stop each machine first: `ovm vm migrate \(first)` or `ovm vm stop \(first)`."
+            let advice = Message.migrateOrStopFirst(vm: first)
             throw Refused(
                 .serverInUse,
-                """
-                Server \(server.name) cannot be removed, because it still has \
-                \(bound.count == 1 ? "1 virtual machine" : "\(bound.count) virtual machines"): \
-                \(names.joined(separator: ", "))\(bound.count > 5 ? " and \(bound.count - 5) more" : ""). \
-                \(view.isHeard ? advice : view.silenceAndRemedy)
-                """)
+                .serverHasMachines(
+                    server: server.name, count: bound.count, vms: names, rest: max(0, bound.count - 5),
+                    remedy: view.isHeard ? advice : view.silenceAndRemedy))
         }
         if let unmanagedDomain = server.unmanagedDomains.first {
             let advice =
                 view.isHeard
-                ? "Run `xl shutdown \(unmanagedDomain.domain)` on that server, then try again." : view.silenceAndRemedyOfUnmanagedDomain
+                ? .shutDownUnmanagedDomain(domain: unmanagedDomain.domain) : view.silenceAndRemedyOfUnmanagedDomain
             throw Refused(
                 .serverInUse,
-                """
-                Server \(server.name) cannot be removed, because virtual machine \(machines[unmanagedDomain.machine]?.name.text ?? "?") runs there \
-                outside the pool's control, as domain \(unmanagedDomain.domain). \(advice)
-                """)
+                .serverHasUnmanagedDomain(
+                    server: server.name, vm: machines[unmanagedDomain.machine]?.name.text ?? "?", domain: unmanagedDomain.domain,
+                    remedy: advice))
         }
         try requireNoSavedStates(on: server)
         try requireNoMigrations(on: server)
         try requireNoJobs(on: server)
         guard activeServers.count > 1 else {
-            throw Refused(.serverInUse, "The last server of a pool cannot be removed. First add another server with `ovm pool join`.")
+            throw Refused(.serverInUse, .lastServer)
         }
         // The pool does not wait for saved states that this server had to delete.
-        leaveSavedStates(to: id, "was removed from the pool", entry)
+        leaveSavedStates(to: id, .wasRemovedFromPool, entry)
         forgetLeftovers(on: server, entry)
         servers[id]?.isRemoved = true
         membersChangedAt = appliedIndex
@@ -312,8 +276,8 @@ extension PoolState {
             if !others.isEmpty { machine.preferredServers = others }
             store(machine)
         }
-        note(entry, .server, server.name.text, .serverRemoved, "Server \(server.name) was removed from the pool.")
-        endChoice(ofVoter: id, "removed", entry)
+        note(entry, .server, server.name.text, .serverRemoved, .serverWasRemoved(server: server.name))
+        endChoice(ofVoter: id, isDead: false, entry)
         moveJobs(from: id, entry)
         return .none
     }

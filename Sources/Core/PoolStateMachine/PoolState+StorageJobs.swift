@@ -17,8 +17,8 @@ extension PoolState {
     ) -> CommandResult {
         guard let first = steps.first else { return .none }
         tasks[newTask] = PoolTask(
-            id: newTask, kind: kind, subject: subject, subjectName: name, owners: owners, principal: entry.principal.description,
-            startedAt: poolTime, state: .waiting, cause: "", changedAt: appliedIndex)
+            id: newTask, kind: kind, subject: subject, subjectName: name, owners: owners, principal: entry.principal,
+            startedAt: poolTime, state: .waiting, cause: .empty, changedAt: appliedIndex)
         var job = StorageJob(id: newTask, subject: first, nextSubjects: Array(steps.dropFirst()), onlyServer: onlyServer)
         job.isSnapshot = DiskUse(self).writers(ofOriginals: steps).count > 1
         // A browser can send a file only to the server that has the page. That server has also received this command.
@@ -28,9 +28,7 @@ extension PoolState {
 
     func requireRoomForJob() throws(Refused) {
         guard storageJobs.count >= PoolLimits.storageJobs else { return }
-        throw Refused(
-            .tooManyRequests,
-            "The pool has reached its limit of \(PoolLimits.storageJobs) storage tasks. Wait until some have ended: `ovm task ls`.")
+        throw Refused(.tooManyRequests, .storageTaskLimitReached(limit: PoolLimits.storageJobs))
     }
 
     // MARK: Choosing
@@ -95,43 +93,32 @@ extension PoolState {
     private mutating func store(_ job: StorageJob) { storage.change { $0.jobs.store(job) } }
 
     /// The present step of a job as a sentence.
-    private func cause(of job: StorageJob, on server: Server?) -> String {
-        let object: String
-        let deed: String
-        switch job.subject {
-        case .prepare(let id), .takeOver(let id):
-            (deed, object) = ("is preparing", "repository \"\(repositories[id]?.name.text ?? "\(id)")\"")
-        case .emptyBin(let id): (deed, object) = ("is emptying", "the bin of repository \"\(repositories[id]?.name.text ?? "\(id)")\"")
-        case .make(let id, _): (deed, object) = ("is creating", volumes[id]?.mention ?? "a disk")
-        case .resize(let id, _): (deed, object) = ("is resizing", volumes[id]?.mention ?? "a disk")
-        case .delete(let id): (deed, object) = ("is deleting", volumes[id]?.mention ?? "a disk")
-        }
+    private func cause(of job: StorageJob, on server: Server?) -> Message {
+        func repository(_ id: RepositoryID) -> String { repositories[id]?.name.text ?? id.description }
+        func volume(_ id: VolumeID) -> Message { volumes[id]?.mention ?? .someDisk }
+        let (work, object): (String, Message) =
+            switch job.subject {
+            case .prepare(let id), .takeOver(let id): ("prepare", .namedRepository(repository: repository(id)))
+            case .emptyBin(let id): ("empty-bin", .binOfRepository(repository: repository(id)))
+            case .make(let id, _): ("create", volume(id))
+            case .resize(let id, _): ("resize", volume(id))
+            case .delete(let id): ("delete", volume(id))
+            }
         if let server {
-            guard !server.isReachable else { return "Server \(server.name) \(deed) \(object)." }
-            return """
-                Server \(server.name) became unreachable while working on \(object), so the result is unknown. \
-                \(directory[server.id].remedyOfInterruption)
-                """
+            guard !server.isReachable else { return .serverWorksOn(server: server.name, work: work, object: object) }
+            return .storageTaskInterrupted(server: server.name, object: object, remedy: directory[server.id].remedyOfInterruption)
         }
-        if let only = job.onlyServer ?? needs(of: job).host { return "The task is waiting for server \(directory[only].name)." }
+        if let only = job.onlyServer ?? needs(of: job).host { return .waitingForServer(server: directory[only].name) }
         let workers = activeServers.filter { $0.roles.contains(.utility) }
         if workers.allSatisfy({ $0.isInMaintenance || !$0.isSessionOpen }), let first = workers.filter(\.isInMaintenance).map(\.name).min()
         {
-            return """
-                The task needs a server with the role `utility`, but all such servers are in maintenance or stopped. \
-                An account with the role `manager` can end the maintenance: `ovm server maintenance off \(first)`.
-                """
+            return .utilityServersInMaintenance(server: first)
         }
         let names = Set(needs(of: job).repositories.map(\.name)).sorted()
         guard needs(of: job).isPreparation else {
-            return """
-                The task is waiting for a server that has the role `utility` and can access \
-                \(names.count > 1 ? "the repositories" : "repository") \
-                \(Self.enumeration(names.map { "\"\($0)\"" })). `ovm storage show \(names.first?.text ?? "NAME")` lists the servers that \
-                have access.
-                """
+            return .waitingForRepositoryAccess(repositories: names, repository: names.first?.text ?? "NAME")
         }
-        return "The task needs a server with the role `utility`, but none is available. `ovm server ls` shows each server's status."
+        return .noUtilityServer
     }
 
     // MARK: Servers that come and go
@@ -145,12 +132,8 @@ extension PoolState {
     func requireNoJobs(on server: Server) throws(Refused) {
         guard let job = storageJobs(on: server.id).first else { return }
         let view = directory[server.id]
-        throw Refused(
-            .serverInUse,
-            """
-            Server \(server.name) cannot be removed, because it has not finished storage task \(job.id). \
-            \(view.isHeard ? "Wait until the task has ended: `ovm task watch \(job.id)`." : view.silenceAndRemedy)
-            """)
+        let remedy: Message = view.isHeard ? .waitForTask(task: job.id) : view.silenceAndRemedy
+        throw Refused(.serverInUse, .serverHasStorageTask(server: server.name, task: job.id, remedy: remedy))
     }
 
     /// Gives the jobs of a server to others after its session has ended.
@@ -159,7 +142,7 @@ extension PoolState {
         guard servers[server]?.isRemoved == true else { return }
         for job in storageJobs.values.filter({ $0.onlyServer == server }).sorted(by: { $0.id < $1.id }) {
             giveUp(
-                job, "Server \(directory[server].name) was removed from the pool before it could prepare the repository.", entry)
+                job, .serverRemovedBeforePreparing(server: directory[server].name), entry)
         }
     }
 
@@ -196,26 +179,23 @@ extension PoolState {
     /// Refuses a change of a volume while a job copies from it.
     func requireUnread(_ volume: Volume) throws(Refused) {
         guard let task = storage.content.jobs.reading(volume.id) else { return }
-        throw Refused(
-            .volumeInUse, "Task \(task) is copying \(volume.mention). Wait for the task (`ovm task watch \(task)`), then try again.")
+        throw Refused(.volumeInUse, .volumeBeingCopied(task: task, kind: volume.kind, volume: volume.name))
     }
 
     // MARK: Cancelling
 
     mutating func cancel(_ job: StorageJob, _ entry: PoolEntry) throws(Refused) {
         if job.isDeletion {
-            throw Refused(
-                .taskNotCancellable,
-                "Task \(job.id) is a deletion and cannot be cancelled. Wait until the task has ended: `ovm task watch \(job.id)`.")
+            throw Refused(.taskNotCancellable, .deletionNotCancellable(task: job.id))
         }
         guard !job.isCancelled else { return }
-        note(entry, .task, job.id.description, .taskCancelled, "Task \(job.id) was cancelled.", tasks[job.id]?.owners)
+        note(entry, .task, job.id.description, .taskCancelled, .storageTaskCancelled(task: job.id), tasks[job.id]?.owners)
         var cancelled = job
         cancelled.isCancelled = true
         // Without an attempt there is no draft that a server must remove.
         guard job.attempt > 0 else { return endStep(of: cancelled, .cancelled, entry) }
         store(cancelled)
-        setTask(job.id, job.server == nil ? .waiting : .running, cause: "The task is being cancelled.")
+        setTask(job.id, job.server == nil ? .waiting : .running, cause: .taskBeingCancelled)
     }
 }
 

@@ -10,14 +10,13 @@ extension PoolState {
     }
 
     static func notFound(_ reference: TemplateReference) -> Refused {
-        let name = if case .named(let name) = reference { "template \"\(name)\"" } else { "such template" }
-        return Refused(.templateNotFound, "There is no \(name). `ovm template ls` lists the templates.")
+        Refused(.templateNotFound, .noSuchTemplate(template: reference.name))
     }
 
     mutating func createTemplate(_ definition: TemplateDefinition, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         try requireFree(definition.name, entry)
         guard templates.count < PoolLimits.templates else {
-            throw Refused(.tooManyTemplates, "The pool has reached its limit of \(PoolLimits.templates) templates. Delete some first.")
+            throw Refused(.tooManyTemplates, .templateLimitReached(limit: PoolLimits.templates))
         }
         guard definition.configuration.utf8.count <= PoolLimits.configurationBytes,
             definition.description.utf8.count <= PoolLimits.descriptionBytes
@@ -25,15 +24,15 @@ extension PoolState {
             throw Refused(
                 .invalidValue,
                 definition.configuration.utf8.count > PoolLimits.configurationBytes
-                    ? "The configuration is longer than \(PoolLimits.configurationBytes) bytes. Make it shorter."
-                    : "The description is longer than \(PoolLimits.descriptionBytes) bytes. Make it shorter.")
+                    ? .configurationTooLong(limit: PoolLimits.configurationBytes)
+                    : .descriptionTooLong(limit: PoolLimits.descriptionBytes))
         }
         guard !definition.volumes.isEmpty, definition.volumes.allSatisfy({ $0.kind == .templateDisk }) else {
             throw Refused(
                 .invalidValue,
                 definition.volumes.isEmpty
-                    ? "A template needs at least one disk. Choose a machine that has a disk."
-                    : "A template can contain only template disks. Set the `kind` of each volume to `template-disk`.")
+                    ? .templateNeedsDisk
+                    : .templateNeedsTemplateDisks)
         }
         try check(definition.requirements)
         try requireHostAccess(to: definition.hostSettings, [], entry)
@@ -52,18 +51,16 @@ extension PoolState {
             configuration: definition.configuration, requirements: definition.requirements, volumes: plan.map(\.volume.id),
             owner: owners.owner, group: owners.group, isApproved: isApproved)
         store(template)
-        note(entry, .template, template.name.text, .templateCreated, "Template \"\(template.name)\" was created.", owners)
+        note(entry, .template, template.name.text, .templateCreated, .templateWasCreated(template: template.name), owners)
         return beginJob(.createTemplate, about: .template(template.id), named: template.name.text, owners, steps, entry)
     }
 
     private func requireFree(_ name: TemplateName, _ entry: PoolEntry) throws(Refused) {
         guard let other = template(.named(name)) else { return }
         guard visibility(of: entry.principal).sees(other) else {
-            throw Refused(.templateNameTaken, "The name \"\(name)\" is taken in this pool. Choose another name.")
+            throw Refused(.templateNameTaken, .nameIsTaken(name: name))
         }
-        throw Refused(
-            .templateNameTaken,
-            "There is already a template named \"\(name)\". Choose another name, or look at that template: `ovm template show \(name)`.")
+        throw Refused(.templateNameTaken, .templateExists(template: name))
     }
 
     mutating func carryOut(
@@ -83,22 +80,17 @@ extension PoolState {
                 store(disk)
             }
             let name = template.name
-            let news =
+            let news: Message =
                 isApproved
-                ? "Template \"\(name)\" is now approved, so every account may use it."
-                : """
-                Template "\(name)" is no longer approved for shared use. Now only the template's owner, members of the template's group, \
-                and accounts with the role `manager` can use it.
-                """
+                ? .templateApproved(template: name)
+                : .templateApprovalWithdrawn(template: name)
             note(entry, .template, template.name.text, .templateChanged, news, template.owners)
             return .none
         case .delete:
             for disk in disks { try requireIdle(disk) }
             try requireRoomForJob()
             storage.change { $0.templates[template.id] = nil }
-            note(
-                entry, .template, template.name.text, .templateDeleted,
-                "Template \"\(template.name)\" was deleted. The deletion of its disks continues in the background.", template.owners)
+            note(entry, .template, template.name.text, .templateDeleted, .templateWasDeleted(template: template.name), template.owners)
             return beginDeletion(
                 of: disks, .deleteTemplate, about: .template(template.id), named: template.name.text, template.owners, entry)
         }

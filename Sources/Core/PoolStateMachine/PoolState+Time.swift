@@ -23,11 +23,6 @@ extension PoolState {
             accounts[account.id] = changed
         }
         idempotency.limitExpiry(to: poolTime + .milliseconds(PoolLimits.idempotencyLifetimeMilliseconds))
-        note(
-            entry, .pool, pool?.name ?? "", .timeCorrected,
-            """
-            The pool's internal clock was \(Self.words(forLifetime: ahead * 1_000)) ahead, and has been corrected. \
-            The expiry dates of recently created tokens and accounts were corrected too.
-            """)
+        note(entry, .pool, pool?.name ?? "", .timeCorrected, .poolClockCorrected(seconds: ahead))
     }
 }

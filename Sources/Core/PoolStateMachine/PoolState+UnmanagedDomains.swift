@@ -13,9 +13,6 @@ extension PoolState {
         }
     }
 
-    /// The first unmanaged domain of a machine, described within a sentence. Nil if there is none.
-    package func sightingWords(of machine: VirtualMachineID) -> String? { sightings(of: machine).first?.words }
-
     /// The operations that are possible now, by the machine's status, its lock and its unmanaged domains.
     ///
     /// The status can be reset at other times too, so that a command for many machines succeeds. But that changes only an Error.
@@ -33,11 +30,10 @@ extension PoolState {
         let server = directory[sighting.server]
         let remedy =
             server.isHeard
-            ? "Run `xl shutdown \(sighting.domain)` on server \(server.name), then try again."
+            ? .shutDownInstanceOnServer(domain: sighting.domain, server: server.name)
             : server.silenceAndRemedyOfUnmanagedDomain
         throw Refused(
-            .machineSeenOutside,
-            "Virtual machine \(machine.name) cannot be \(operation.participle), because \(sighting.words). \(remedy)")
+            .machineSeenOutside, .machineRunsOutside(vm: machine.name, operation: operation, sighting: sighting.message, remedy: remedy))
     }
 
     // MARK: Reports
@@ -54,8 +50,8 @@ extension PoolState {
 
     func checkUnmanagedDomains(_ unmanagedDomains: [UnmanagedDomain]) throws(Refused) {
         guard unmanagedDomains.count <= PoolLimits.machines, Self.areInOrder(unmanagedDomains) else {
-            let fault = unmanagedDomains.count > PoolLimits.machines ? "has more than \(PoolLimits.machines) entries" : "is not in order"
-            throw Refused(.invalidValue, "A server's list of unmanaged domains \(fault). Report this as a bug in ovm.")
+            throw Refused(
+                .invalidValue, .unmanagedDomainsInvalid(tooMany: unmanagedDomains.count > PoolLimits.machines, limit: PoolLimits.machines))
         }
     }
 
@@ -111,33 +107,22 @@ extension PoolState {
         guard let placement = machine.placement else {
             note(
                 entry, .machine, machine.name.text, .machineSeenOutside,
-                """
-                Virtual machine \(machine.name) runs outside the pool's control, as domain \(unmanagedDomain.domain) on server \(server.name). \
-                Somebody may have started it with `xl create`. The pool will not start the machine while that domain exists. Run \
-                `xl shutdown \(unmanagedDomain.domain)` on server \(server.name).
-                """)
+                .machineWasSeenOutside(vm: machine.name, domain: unmanagedDomain.domain, server: server.name))
             return
         }
         let place = servers[placement.server]?.name.text ?? placement.server.description
         note(
             entry, .machine, machine.name.text, .machineSeenTwice,
-            """
-            Virtual machine \(machine.name) exists twice, and both copies use the same disks. The pool's copy is on server \(place). The \
-            other copy runs outside the pool's control, as domain \(unmanagedDomain.domain) on server \(server.name). Stop one copy immediately. \
-            `ovm vm stop \(machine.name)` stops the pool's copy, and `xl shutdown \(unmanagedDomain.domain)` on server \(server.name) stops the other.
-            """)
+            .machineExistsTwice(vm: machine.name, poolServer: place, domain: unmanagedDomain.domain, server: server.name))
     }
 
     private mutating func noteGone(_ unmanagedDomain: UnmanagedDomain, on id: ServerID, _ entry: PoolEntry) {
         guard let machine = machines[unmanagedDomain.machine], let server = servers[id] else { return }
         machines.touch(unmanagedDomain.machine, at: appliedIndex)
-        let end = """
-            A copy of virtual machine \(machine.name) was running outside the pool's control, as domain \(unmanagedDomain.domain) on server \
-            \(server.name). That copy has stopped.
-            """
+        let end = Message.outsideCopyStopped(vm: machine.name, domain: unmanagedDomain.domain, server: server.name)
         let isStartable = unmanagedDomainServers[unmanagedDomain.machine] == nil && machine.placement == nil
         note(
             entry, .machine, machine.name.text, .machineGoneOutside,
-            isStartable ? "\(end) It no longer prevents a start of \(machine.name)." : end)
+            isStartable ? .sequence([end, .startNoLongerPrevented(vm: machine.name)]) : end)
     }
 }

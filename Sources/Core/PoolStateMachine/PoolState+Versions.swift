@@ -31,19 +31,8 @@ extension PoolState {
         let version = version(changedBy: entry.command)
         guard version != expected else { return }
         guard let version else {
-            throw Refused(
-                .changedMeanwhile,
-                """
-                The object that you tried to change may have been deleted in the meantime. Check whether it still \
-                exists.
-                """
-            )
+            throw Refused(.changedMeanwhile, .objectDeletedMeanwhile)
         }
-        throw Refused(
-            .changedMeanwhile,
-            """
-            The object has changed since you read it (version \(expected), now \(version)). \
-            Check the current state, then repeat the change.
-            """)
+        throw Refused(.changedMeanwhile, .objectChangedMeanwhile(expected: expected, version: version))
     }
 }

@@ -13,16 +13,10 @@ extension PoolState {
     func plan(_ definitions: [VolumeDefinition], _ owners: ObjectOwners, _ entry: PoolEntry) throws(Refused) -> [PlannedVolume] {
         guard !definitions.isEmpty else { return [] }
         guard definitions.count <= PoolLimits.volumesPerCommand else {
-            throw Refused(
-                .invalidValue,
-                """
-                One request can create at most \(PoolLimits.volumesPerCommand) disks and ISO files. This request would create more. Create \
-                fewer at a time.
-                """)
+            throw Refused(.invalidValue, .tooManyVolumesInRequest(limit: PoolLimits.volumesPerCommand))
         }
         guard volumes.count + definitions.count <= PoolLimits.volumes else {
-            throw Refused(
-                .tooManyVolumes, "The pool has reached its limit of \(PoolLimits.volumes) disks and ISO files. Delete some first.")
+            throw Refused(.tooManyVolumes, .volumeLimitReached(limit: PoolLimits.volumes))
         }
         try requireRoomForJob()
         var planned: [PlannedVolume] = []
@@ -32,8 +26,7 @@ extension PoolState {
             let number = VolumeID(storage.content.nextVolume + UInt64(planned.count))
             let next = try plan(definition, as: number, owners, entry)
             guard names.insert(definition.name).inserted, paths.insert(path(of: next.volume)).inserted else {
-                throw Refused(
-                    .volumeNameTaken, "The request uses the name \"\(definition.name)\" twice. Choose a different name for each disk.")
+                throw Refused(.volumeNameTaken, .volumeNameUsedTwice(volume: definition.name))
             }
             planned.append(next)
         }
@@ -41,7 +34,7 @@ extension PoolState {
         try RepositoryRoom(self).require(planned.map { ($0.volume.repository, $0.volume.size, $0.volume.reserved) })
         let writers = DiskUse(self).writers(ofOriginals: planned.map { .make($0.volume.id, $0.origin) })
         if writers.count > 1, let task = writers.first(where: { $0.migration != nil })?.task {
-            throw Refused(.volumeInUse, "The disks cannot be copied while their machine migrates. Wait for that: `ovm task watch \(task)`.")
+            throw Refused(.volumeInUse, .originalMigrates(task: task))
         }
         return planned
     }
@@ -51,9 +44,7 @@ extension PoolState {
     ) throws(Refused) -> PlannedVolume {
         let repository = try existing(definition.repository)
         if let job = repository.job {
-            throw Refused(
-                .volumeStateForbids, "Repository \"\(repository.name)\" is being prepared. Wait until it is ready: `ovm task watch \(job)`."
-            )
+            throw Refused(.volumeStateForbids, .repositoryBeingPrepared(repository: repository.name, task: job))
         }
         try requireFree(definition.name, entry)
         let content = try content(of: definition, in: repository, entry)
@@ -83,35 +74,19 @@ extension PoolState {
         guard let other = volumes.named(name) else { return }
         // Names are unique in the pool, so a user can find out that a name is taken, and nothing else.
         guard visibility(of: entry.principal).sees(other) else {
-            throw Refused(.volumeNameTaken, "The name \"\(name)\" is taken in this pool. Choose another name.")
+            throw Refused(.volumeNameTaken, .nameIsTaken(name: name))
         }
-        throw Refused(
-            .volumeNameTaken,
-            """
-            There is already \(other.kind.nounWithArticle) named "\(name)". Choose another name, or look at that \(other.kind.noun): \
-            `ovm \(other.kind.command) show \(name)`.
-            """)
+        throw Refused(.volumeNameTaken, .volumeExists(kind: other.kind, volume: name))
     }
 
     /// Refuses a path that another volume or a virtual machine has. A machine could otherwise lose its disk to the state of a new volume.
     private func requireFreePath(of volume: Volume, isAdopted: Bool, _ entry: PoolEntry) throws(Refused) {
         let path = path(of: volume)
         guard volumes.at(path) == nil else {
-            throw Refused(
-                .volumeNameTaken,
-                """
-                The name cannot be used, because another disk or ISO file is already stored as \(PoolLimits.bounded(path)). Choose a \
-                different name.
-                """
-            )
+            throw Refused(.volumeNameTaken, .volumePathTaken(path: path))
         }
         guard !isAdopted, !machines.conflicting(with: MachineDisk(path, .write)).isEmpty else { return }
-        throw Refused(
-            .volumeNameTaken,
-            """
-            The name that you chose would create the file \(PoolLimits.bounded(path)), but a virtual machine already uses that path. \
-            Choose another name.
-            """)
+        throw Refused(.volumeNameTaken, .volumePathUsedByMachine(path: path))
     }
 
     // MARK: Quota
@@ -122,26 +97,17 @@ extension PoolState {
         let saved = machines.of(group.id).compactMap { machines[$0] }.reduce(Mebibytes.zero) { $0 + $1.savedMemory }
         let binned = group.excessOfBin(at: poolTime)
         let used = volumes.size(of: group.id) + saved + binned
-        let parts = [(saved, "of saved memory"), (binned, "of deleted disks, which count for a day")].filter { $0.0 > .zero }
-        let detail = parts.isEmpty ? "" : " (with \(parts.map { "\($0) \($1)" }.joined(separator: " and ")))"
+
         guard used + added > limit else { return }
         throw Refused(
             .quotaExceeded,
-            """
-            Group "\(group.name)" has a disk quota of \(limit), and already uses \(used)\(detail). This request needs \(added) more. \
-            Delete disks or ISO files of the group, or ask an administrator for a larger quota: \
-            `ovm group set \(group.name) --disk \((used + added).count)M`.
-            """)
+            .diskQuotaExceeded(
+                group: group.name, limit: limit, used: used, saved: saved, binned: binned, added: added, mebibytes: (used + added).count))
     }
 
     func check(_ size: Mebibytes, of name: VolumeName) throws(Refused) {
         guard (1...PoolLimits.volumeMebibytes).contains(size.count) else {
-            throw Refused(
-                .invalidValue,
-                """
-                The requested size of volume "\(name)" is too \(size > .zero ? "large" : "small"). \
-                The size must be from 1 MiB to \(PoolLimits.volumeMebibytes / 1_048_576) TiB.
-                """)
+            throw Refused(.invalidValue, .volumeSizeOutOfRange(volume: name, size: size, limit: PoolLimits.volumeMebibytes / 1_048_576))
         }
     }
 }

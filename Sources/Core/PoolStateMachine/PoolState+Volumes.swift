@@ -36,28 +36,27 @@ extension PoolState {
     /// The machine or template that has a volume, as a part of a sentence with a command that helps. Nil if nobody has it.
     ///
     /// - Parameter sight: the text has only names that this sight includes.
-    func user(of volume: Volume, seenBy visibility: Visibility = .everything) -> (words: String, remedy: String)? {
+    func user(of volume: Volume, seenBy visibility: Visibility = .everything) -> (cause: Message, remedy: Message)? {
         let users = machines(having: volume).compactMap { machines[$0] }
         if !users.isEmpty {
             guard let machine = users.first(where: visibility.sees) else {
-                let action = volume.kind == .iso ? "eject the ISO file" : "detach the disk"
-                return ("another user's virtual machine uses it", "Ask someone with the role `manager` to \(action) first.")
+                return (.usedByOtherUser, .askManagerToDetach(kind: volume.kind))
             }
             // The command tries device names first, such as xvda, d0p1 or 51712. With such a disk name, it could detach another disk.
             let name = volume.name.text
             let isLikeDevice = ["xvd", "hd", "sd"].contains { name.hasPrefix($0) } || name.dropFirst().first?.isNumber == true
             let isByName = !isLikeDevice && volumes(of: machine).contains { $0.id == volume.id }
-            let remedy =
+            let disk = isByName ? name : nil
+            let remedy: Message =
                 volume.kind == .iso
-                ? "Eject the CD: `ovm vm cd eject \(machine.name)`."
-                : "Detach the disk: `ovm vm disk detach \(machine.name) \(isByName ? name : "DEVICE")`."
+                ? .ejectMediumFirst(vm: machine.name)
+                : .detachDiskFirst(vm: machine.name, disk: disk)
             let visible = users.filter(visibility.sees).map(\.name)
-            guard visible.count > 1 else { return ("virtual machine \(machine.name) uses it", remedy) }
-            let names = visible.prefix(4).map(\.description).joined(separator: ", ") + (visible.count > 4 ? ", ..." : "")
-            return ("\(visible.count) virtual machines use it (\(names))", "\(remedy) Repeat this for each machine.")
+            guard visible.count > 1 else { return (.usedByMachine(vm: machine.name), remedy) }
+            return (.usedByMachines(count: visible.count, vms: Array(visible.prefix(4))), .repeatForEachMachine(remedy: remedy))
         }
         return template(having: volume).map {
-            ("template \"\($0.name)\" uses it", "Delete the whole template instead: `ovm template rm \($0.name)`.")
+            (.usedByTemplate(template: $0.name), .deleteTemplateInstead(template: $0.name))
         }
     }
 
@@ -67,15 +66,14 @@ extension PoolState {
     }
 
     static func notFound(_ reference: VolumeReference) -> Refused {
-        let name = if case .named(let name) = reference { "no disk or ISO file \"\(name)\"" } else { "no such disk or ISO file" }
-        return Refused(.volumeNotFound, "There is \(name). `ovm disk ls` and `ovm iso ls` list the disks and ISO files.")
+        Refused(.volumeNotFound, .noSuchVolume(volume: reference.name))
     }
 
     // MARK: Creating
 
     mutating func createVolume(_ definition: VolumeDefinition, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard definition.kind != .templateDisk else {
-            throw Refused(.invalidValue, "A template's disk cannot be created alone. Create the whole template: `ovm template create`.")
+            throw Refused(.invalidValue, .templateDiskAlone)
         }
         let group = try group(of: definition.group, entry)
         let owners = ObjectOwners(owner: entry.account, group: group)
@@ -93,9 +91,7 @@ extension PoolState {
             var volume = planned.volume
             if volume.kind == .disk || volume.isFirstBoot { volume.madeWith = machine }
             insert(volume)
-            let creation = "is being created\(volume.size > .zero ? " (\(volume.size))" : "")"
-            note(
-                entry, volume, .volumeCreated, "\(volume.subject) \(volume.kind == .package ? "is being copied into the pool" : creation).")
+            note(entry, volume, .volumeCreated, .volumeBeingCreated(kind: volume.kind, volume: volume.name, size: volume.size))
         }
         storage.change { $0.nextVolume += UInt64(plan.count) }
         return plan.map { .make($0.volume.id, $0.origin) }
@@ -133,7 +129,9 @@ extension PoolState {
         renamed.name = name
         store(renamed)
         // The event is added under both names, because people search for either.
-        for object in [volume, renamed] { note(entry, object, .volumeChanged, "\(volume.subject) was renamed to \"\(name)\".") }
+        for object in [volume, renamed] {
+            note(entry, object, .volumeChanged, .volumeRenamed(kind: volume.kind, volume: volume.name, name: name))
+        }
     }
 
     private mutating func assign(_ volume: Volume, to group: AccountGroup, _ entry: PoolEntry) throws(Refused) {
@@ -141,7 +139,8 @@ extension PoolState {
         // The former group would keep its access through the machine or the template.
         let isUsed = volume.kind == .templateDisk || machines(having: volume).contains { machines[$0]?.group != group.id }
         if isUsed, !volume.isApproved, let user = user(of: volume, seenBy: visibility(of: entry.principal)) {
-            throw Refused(.volumeInUse, "\(volume.subject) cannot go to another group, because \(user.words). \(user.remedy)")
+            throw Refused(
+                .volumeInUse, .volumeCannotChangeGroup(kind: volume.kind, volume: volume.name, cause: user.cause, remedy: user.remedy))
         }
         try requireIdle(volume)
         try checkQuota(of: group.id, for: volume.size)
@@ -149,25 +148,18 @@ extension PoolState {
         changed.group = group.id
         if volume.owner.flatMap({ accounts[$0] })?.groups.contains(group.id) != true { changed.owner = nil }
         store(changed)
-        note(entry, changed, .volumeChanged, "\(volume.subject) now belongs to group \"\(group.name)\".")
+        note(entry, changed, .volumeChanged, .volumeAssigned(kind: volume.kind, volume: volume.name, group: group.name))
     }
 
     private mutating func resize(_ volume: Volume, to size: Mebibytes, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         guard volume.kind == .disk else {
-            throw Refused(
-                .volumeStateForbids,
-                "\(volume.subject) cannot be resized. Only disks of virtual machines can be resized.")
+            throw Refused(.volumeStateForbids, .onlyDisksResize(kind: volume.kind, volume: volume.name))
         }
         try requireReady(volume)
         try requireUnread(volume)
         guard size != volume.size else { return .none }
         guard size > volume.size else {
-            throw Refused(
-                .invalidValue,
-                """
-                \(volume.subject) can only grow. Choose more than its current size, \(volume.size). If you \
-                need a smaller disk, create one (`ovm disk create`) and copy the data to it.
-                """)
+            throw Refused(.invalidValue, .volumeOnlyGrows(kind: volume.kind, volume: volume.name, size: volume.size))
         }
         try check(size, of: volume.name)
         try requireRoomForJob()
@@ -178,55 +170,42 @@ extension PoolState {
         resizing.state = .resizing(newTask)
         resizing.reserved = growth
         store(resizing)
-        note(entry, volume, .volumeChanged, "\(volume.subject) is being resized to \(size).")
+        note(entry, volume, .volumeChanged, .volumeBeingResized(kind: volume.kind, volume: volume.name, size: size))
         return beginJob(
             .resizeVolume, about: .volume(volume.id), named: volume.name.text, volume.owners, [.resize(volume.id, size)], entry)
     }
 
     private mutating func approve(_ volume: Volume, _ isApproved: Bool, _ entry: PoolEntry) throws(Refused) {
         if let template = template(having: volume) {
-            let (advice, option) = isApproved ? ("Approve the template", "") : ("Withdraw the template's approval", " --withdraw")
-            let failure = isApproved ? "approve" : "withdraw the approval of"
+
             throw Refused(
                 .volumeStateForbids,
-                """
-                \(volume.subject) is part of template "\(template.name)", so you cannot \(failure) this disk separately. \
-                \(advice) instead: `ovm template approve \(template.name)\(option)`.
-                """)
+                .approveTemplateInstead(kind: volume.kind, volume: volume.name, template: template.name, approved: isApproved))
         }
         guard volume.kind != .disk, !volume.isFirstBoot else {
-            let reason = volume.isFirstBoot ? "it holds the first-boot settings of one virtual machine" : "it is writable"
-            let source = volume.isFirstBoot ? "that machine" : "a virtual machine that uses this disk"
-            throw Refused(
-                .volumeStateForbids,
-                """
-                \(volume.subject) cannot be approved for shared use, because \(reason). Instead, create a template \
-                from \(source), and approve the template.
-                """)
+            throw Refused(.volumeStateForbids, .volumeNotApprovable(kind: volume.kind, volume: volume.name, firstBoot: volume.isFirstBoot))
         }
         if isApproved { try requireReady(volume) }
         guard volume.isApproved != isApproved else { return }
         var changed = volume
         changed.isApproved = isApproved
         store(changed)
-        let news =
+        let news: Message =
             isApproved
-            ? "\(volume.subject) is now approved, so every account may use it."
-            : """
-            \(volume.subject) is no longer approved for shared use. Now only the file's owner, members of the file's group, and accounts \
-            with the role `manager` can use it.
-            """
+            ? .volumeApproved(kind: volume.kind, volume: volume.name)
+            : .volumeApprovalWithdrawn(kind: volume.kind, volume: volume.name)
         note(entry, volume, .volumeChanged, news)
     }
 
     private mutating func delete(_ volume: Volume, _ entry: PoolEntry) throws(Refused) -> CommandResult {
         if let user = user(of: volume, seenBy: visibility(of: entry.principal)) {
-            throw Refused(.volumeInUse, "\(volume.subject) cannot be deleted, because \(user.words). \(user.remedy)")
+            throw Refused(
+                .volumeInUse, .volumeCannotBeDeleted(kind: volume.kind, volume: volume.name, cause: user.cause, remedy: user.remedy))
         }
         try requireIdle(volume)
         try requireRoomForJob()
         // The event of the end names only the server that has deleted the file.
-        note(entry, volume, .volumeChanged, "\(volume.subject) is being deleted.\(volume.reassurance)")
+        note(entry, volume, .volumeChanged, .volumeBeingDeleted(kind: volume.kind, volume: volume.name))
         return beginDeletion(of: [volume], .deleteVolume, about: .volume(volume.id), named: volume.name.text, volume.owners, entry)
     }
 
@@ -247,9 +226,7 @@ extension PoolState {
     /// Refuses a volume that a job changes or reads.
     func requireIdle(_ volume: Volume) throws(Refused) {
         if let job = volume.state.job {
-            throw Refused(
-                .volumeInUse,
-                "Task \(job) is working on \(volume.mention). Wait until the task ends, or cancel it: `ovm task cancel \(job)`.")
+            throw Refused(.volumeInUse, .volumeBusyOrCancel(task: job, kind: volume.kind, volume: volume.name))
         }
         try requireUnread(volume)
     }
@@ -259,15 +236,9 @@ extension PoolState {
         switch volume.state {
         case .ready: return
         case .making(let job), .resizing(let job), .deleting(let job):
-            throw Refused(
-                .volumeStateForbids, "Task \(job) is working on \(volume.mention). Wait until the task ends: `ovm task watch \(job)`.")
+            throw Refused(.volumeStateForbids, .volumeBusy(task: job, kind: volume.kind, volume: volume.name))
         case .failed:
-            throw Refused(
-                .volumeStateForbids,
-                """
-                \(volume.subject) is unusable after an error. `ovm \(volume.kind.command) show \(volume.name)` shows the error. \
-                Delete the \(volume.kind.noun): `ovm \(volume.kind.command) rm \(volume.name)`.
-                """)
+            throw Refused(.volumeStateForbids, .volumeIsUnusable(kind: volume.kind, volume: volume.name))
         }
     }
 }

@@ -34,7 +34,7 @@ extension PoolStorage {
                 content.volumes[volume.id] == nil, content.volumes.named(volume.name) == nil
             else {
                 throw PoolStateRestoringError(
-                    message: "The record of \(volume.mention) is invalid or appears twice.")
+                    message: "The record of volume \"\(volume.name)\" is invalid or appears twice.")
             }
             content.volumes.insert(volume, at: repository.place.path(of: volume.file))
         }

@@ -49,7 +49,7 @@ extension PoolView {
     package func suspensionTarget(of machine: VirtualMachine) -> SavedState? { state.suspensionTarget(of: machine) }
 
     /// The reason why a machine is off although it should run. Nil for every other machine.
-    package func blockedReason(toStarting machine: VirtualMachine) -> String? {
+    package func blockedReason(toStarting machine: VirtualMachine) -> Message? {
         state.blockedReason(toStarting: machine, seenBy: visibility)
     }
 
@@ -62,7 +62,7 @@ extension PoolView {
     }
 
     /// Returns the advice that a refused start or migration would have. Nil if the decision has chosen a server.
-    package func remedy(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> String? {
+    package func remedy(of decision: PlacementDecision, for machine: VirtualMachine, target: ServerID? = nil) -> Message? {
         decision.chosen == nil ? state.remedy(of: decision, for: machine, target: target) : nil
     }
 

@@ -55,7 +55,7 @@ package struct PoolView: Sendable {
         shown.unmanagedDomains = server.unmanagedDomains.filter { machine($0.machine) != nil }
         shown.death = server.death.map { DeathDeclaration(boot: $0.boot, ended: []) }
         if server.blockedReason != nil {
-            shown.blockedReason = "Server \(server.name) cannot connect to the pool. The reason is shown only to administrators."
+            shown.blockedReason = .blockedReasonHidden(server: server.name)
         }
         return shown
     }

@@ -15,9 +15,7 @@ struct RepositoryReview {
     func check(_ place: RepositoryPlace, on server: Server?) throws(Refused) {
         try checkSpelling(of: place)
         guard !state.repositories.values.contains(where: { $0.place.identity == place.identity }) else {
-            throw Refused(
-                .invalidValue,
-                "The new repository's UUID \(place.identity) is already in use. Run the same command again to get a new UUID.")
+            throw Refused(.invalidValue, .repositoryIdentityTaken(identity: place.identity))
         }
         for known in state.repositories.values.sorted(by: { $0.id < $1.id }) where known.place.location == place.location {
             try checkIsOther(than: known, on: server)
@@ -31,13 +29,8 @@ struct RepositoryReview {
         let roots = seers.flatMap { $0.facts?.storageRoots ?? [] }
         let isLocal = seers.count == 1 && !roots.contains { $0.isShared && StoragePath.isAt(known.place.location, orBelow: $0.path) }
         if isLocal, let server, server.id != seers.first?.id { return }
-        let other = isLocal ? " If you mean the own storage of another server, add `--server SERVER`." : ""
         throw Refused(
-            .repositoryNameTaken,
-            """
-            Repository "\(known.name)" is already at \(known.place.location). If a server does not see it, mount the storage there: \
-            `ovm storage show \(known.name)` lists the servers that see it.\(other)
-            """)
+            .repositoryNameTaken, .repositoryLocationTaken(repository: known.name, location: known.place.location, local: isLocal))
     }
 
     private func checkSpelling(of place: RepositoryPlace) throws(Refused) {
@@ -47,22 +40,16 @@ struct RepositoryReview {
             guard StoragePath.isAbsolute(location), !StoragePath.climbs(location), location == StoragePath.normalized(location),
                 location.utf8.count <= PoolLimits.pathBytes / 2, !location.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F })
             else {
-                throw Refused(
-                    .invalidValue,
-                    "The path of the repository is invalid. Enter a short, absolute path without \"..\", such as /OVS/main.")
+                throw Refused(.invalidValue, .repositoryPathInvalid)
             }
             guard location != "/", location != "/var", !Self.systemFolders.contains(where: { StoragePath.isAt(location, orBelow: $0) })
             else {
-                throw Refused(
-                    .invalidValue,
-                    "The folder \(location) is in an area reserved for the operating system. Choose a folder elsewhere, such as /OVS/main.")
+                throw Refused(.invalidValue, .repositoryInSystemFolder(location: location))
             }
         case .thinPool:
             let names = location.split(separator: "/", omittingEmptySubsequences: false)
             guard names.count == 2, names.allSatisfy({ NameRule.accepts(String($0), longest: 100) }) else {
-                throw Refused(
-                    .invalidValue,
-                    "The name of the thin pool is invalid. Enter the LVM volume group and the thin pool, as in vg0/thin. `lvs` lists both.")
+                throw Refused(.invalidValue, .thinPoolNameInvalid)
             }
         }
     }

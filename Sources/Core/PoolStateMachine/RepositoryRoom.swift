@@ -61,29 +61,20 @@ struct RepositoryRoom {
     private func require(data: Mebibytes, in repository: Repository, _ space: RepositorySpace) throws(Refused) {
         guard data > space.available else { return }
         let held = min(space.reserved, space.free)
-        let reserved = held > .zero ? " (\(space.free) free, minus \(held) reserved for unfinished tasks)" : ""
-        let remedy =
-            space.binned > .zero
-            ? "Deleted disks still take \(space.binned): `ovm storage empty-bin \(repository.name)` frees that space."
-            : "Delete disks or ISO files in that repository. `ovm storage ls` shows the free space of all repositories."
         throw Refused(
             .storageFull,
-            "This request needs \(data), but repository \"\(repository.name)\" has only \(space.available) available\(reserved). \(remedy)")
+            .repositoryTooFull(
+                needed: data, repository: repository.name, available: space.available, held: held, free: space.free, binned: space.binned))
     }
 
     private func require(size: Mebibytes, in repository: Repository, _ space: RepositorySpace) throws(Refused) {
         guard size > space.unallocated else { return }
         let percent = (space.allocated + size).count * 100 / max(1, space.capacity.count) + 1
-        let raise =
-            PoolLimits.overcommitPercents.contains(percent)
-            ? "or let a manager raise the limit: `ovm storage set \(repository.name) --overcommit \(percent)`"
-            : "or choose a larger repository from `ovm storage ls`"
         throw Refused(
             .storageFull,
-            """
-            The disks in repository "\(repository.name)" may have \(space.allocationLimit) together (\(repository.overcommitPercent) % of \
-            its capacity), but they have \(space.allocated), and this request adds \(size). Choose a smaller size, delete disks, \(raise).
-            """)
+            .repositoryOvercommitted(
+                repository: repository.name, allocationLimit: space.allocationLimit, limitPercent: repository.overcommitPercent,
+                allocated: space.allocated, size: size, raisable: PoolLimits.overcommitPercents.contains(percent), percent: percent))
     }
 
     /// The repositories of which 80 % or 90 % are used, with this number.

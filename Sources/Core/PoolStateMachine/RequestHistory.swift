@@ -25,13 +25,13 @@ package struct RequestHistory: Hashable, Sendable {
 
 /// A stored idempotency key with the outcome of its request.
 package struct KeptIdempotencyKey: Hashable, Sendable {
-    package let principal: String
+    package let principal: Principal
     package let key: UniqueIdentifier
     package let request: SHA256Digest
     package let outcome: CommandOutcome
     package let expiresAt: PoolTime
 
-    package init(principal: String, key: UniqueIdentifier, request: SHA256Digest, outcome: CommandOutcome, expiresAt: PoolTime) {
+    package init(principal: Principal, key: UniqueIdentifier, request: SHA256Digest, outcome: CommandOutcome, expiresAt: PoolTime) {
         self.principal = principal
         self.key = key
         self.request = request
@@ -44,6 +44,6 @@ package struct KeptIdempotencyKey: Hashable, Sendable {
 
 /// The key of one principal. The same UUID from another principal is another key.
 struct IdempotencySlot: Hashable, Sendable {
-    let principal: String
+    let principal: Principal
     let key: UniqueIdentifier
 }

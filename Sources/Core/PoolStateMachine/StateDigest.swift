@@ -28,9 +28,28 @@ package struct StateDigest: Sendable {
         if isContiguous == nil { for byte in text.utf8 { add(byte: byte) } }
     }
 
-    /// Adds only whether there is a sentence for people. Its words can change with a new version, and agents are updated one by one. Otherwise
-    /// the states of two versions would count as different, and agents would end.
-    package mutating func add(sentence: String) { add(!sentence.isEmpty) }
+    package mutating func add(_ message: Message) {
+        add(message.code)
+        add(message.arguments.count)
+        for argument in message.arguments {
+            add(argument.name)
+            add(argument.value)
+        }
+    }
+
+    private mutating func add(_ value: MessageValue) {
+        switch value {
+        case .text(let text): add(text)
+        case .number(let number): add(UInt64(bitPattern: number))
+        case .flag: add(true)
+        case .mebibytes(let size): add(size.count)
+        case .rate(let rate): add(rate.count)
+        case .message(let message): add(message)
+        case .list(let values):
+            add(values.count)
+            for value in values { add(value) }
+        }
+    }
 
     package mutating func add(_ bytes: [UInt8]) { add(bytes[...]) }
 

@@ -21,20 +21,20 @@ struct TenantShares {
             let tenant = try tenant(in: definition.group)
             try require(
                 1, own: state.machines.usage(of: tenant).machines, state.machines.count, of: PoolLimits.machines, .tooManyMachines,
-                "virtual machines", "Delete a machine with `ovm vm rm`")
+                .shareOfMachinesUsed)
             try checkVolumes(adding: definition.volumes.count, for: tenant)
         case .machine(let reference, .putTag(let key, let value)):
             guard let machine = state.machine(reference) else { return }
             let added = value.utf8.count + (machine.tags[key].map { -$0.utf8.count } ?? key.text.utf8.count)
             try require(
                 added, own: state.machines.usage(of: Tenant(owner: machine.owner, group: machine.group)).tagBytes, state.totalTagBytes,
-                of: PoolLimits.tagBytes, .tooManyTags, "space for tags", "Delete tags with `ovm vm tag rm`")
+                of: PoolLimits.tagBytes, .tooManyTags, .shareOfTagsUsed)
         case .createVolume(let definition): try checkVolumes(adding: 1, for: try tenant(in: definition.group))
         case .createTemplate(let definition):
             let tenant = try tenant(in: definition.group)
             try require(
                 1, own: state.templates.values.count { Tenant(owner: $0.owner, group: $0.group) == tenant }, state.templates.count,
-                of: PoolLimits.templates, .tooManyTemplates, "templates", "Delete a template with `ovm template rm`")
+                of: PoolLimits.templates, .tooManyTemplates, .shareOfTemplatesUsed)
             try checkVolumes(adding: definition.volumes.count, for: tenant)
         case .volume(_, .assign(let group)): try checkVolumes(adding: 1, for: Tenant(owner: nil, group: try state.number(of: group)))
         case .volume(let reference, .resize), .volume(let reference, .delete):
@@ -44,7 +44,7 @@ struct TenantShares {
             let visibility = state.usableMachines(of: entry.principal)
             try require(
                 1, own: state.rules.values.count { state.sees($0.definition, visibility) }, state.rules.count, of: PoolLimits.rules,
-                .tooManyRules, "placement rules", "Delete a rule with `ovm rule rm`")
+                .tooManyRules, .shareOfRulesUsed)
         default: break
         }
     }
@@ -53,7 +53,7 @@ struct TenantShares {
     func checkText(adding bytes: Int, for tenant: Tenant?) throws(Refused) {
         try require(
             bytes, own: state.machines.usage(of: tenant).configurationBytes, state.machines.configurationBytes,
-            of: PoolLimits.allConfigurationBytes, .tooManyMachines, "space for vm.cfg files", "Shorten a file with `ovm vm edit`")
+            of: PoolLimits.allConfigurationBytes, .tooManyMachines, .shareOfConfigurationsUsed)
     }
 
     private func tenant(in group: GroupReference?) throws(Refused) -> Tenant? {
@@ -63,22 +63,21 @@ struct TenantShares {
     private func checkVolumes(adding count: Int, for tenant: Tenant?) throws(Refused) {
         guard count > 0 else { return }
         try require(
-            count, own: state.volumes.count(of: tenant), state.volumes.count, of: PoolLimits.volumes, .tooManyVolumes,
-            "disks and ISO files", "Delete a disk with `ovm disk rm`")
+            count, own: state.volumes.count(of: tenant), state.volumes.count, of: PoolLimits.volumes, .tooManyVolumes, .shareOfVolumesUsed)
         try checkJobs(of: tenant)
     }
 
     private func checkJobs(of tenant: Tenant?) throws(Refused) {
         try require(
             1, own: state.storageJobs.keys.count { state.tenant(ofJob: $0) == tenant }, state.storageJobs.count,
-            of: PoolLimits.storageJobs, .tooManyRequests, "storage tasks", "Wait until some tasks of `ovm task ls` have ended")
+            of: PoolLimits.storageJobs, .tooManyRequests, .shareOfStorageTasksUsed)
     }
 
     private func require(
-        _ added: Int, own: @autoclosure () -> Int, _ used: Int, of limit: Int, _ type: PoolRefusalType, _ things: String, _ remedy: String
+        _ added: Int, own: @autoclosure () -> Int, _ used: Int, of limit: Int, _ type: PoolRefusalType, _ message: Message
     ) throws(Refused) {
         guard !Share.allows(added, own: own(), used: used, limit: limit) else { return }
-        throw Refused(type, "Your group or account has used its share of the pool's \(things). \(remedy), or ask a manager.")
+        throw Refused(type, message)
     }
 }
 

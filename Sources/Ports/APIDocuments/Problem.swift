@@ -2,8 +2,10 @@ package struct ProblemDocument: APIObject {
     package var type: String
     package var title: String
     package var status: Int
+    package var code: String
+    package var arguments: [String: JSONValue]?
     package var detail: String
-    package var remedy: String
+    package var remedy: RemedyDocument?
     package var refusal: String?
     package var line: Int?
     package var column: Int?
@@ -17,8 +19,11 @@ package struct ProblemDocument: APIObject {
             Field("type", .problemType, "The stable type of the problem."),
             Field("title", "A short description of the type."),
             Field("status", "The HTTP status."),
-            Field("detail", "One sentence that says what happened, and one that says what to do."),
-            Field("remedy", "Only the sentence that says what to do."),
+            Field(
+                "code", "The stable code of `detail`, such as `machine-locked`. Without a code of its own, a problem has its type's name."),
+            Field("arguments", "The values in the sentence, by their names. Absent if there are none."),
+            Field("detail", "The cause, in whole sentences."),
+            Field("remedy", "The advice that follows `detail`. Absent if there is none."),
             Field(
                 "refusal", .poolRefusal,
                 "The stable identifier of the pool's refusal, such as `machine-name-taken`; absent if the request did not reach the pool."),
@@ -29,13 +34,21 @@ package struct ProblemDocument: APIObject {
             Field("meta", "The pool state that the refusal reflects. Absent if the request did not reach the pool."),
         ])
 
-    package init(_ kind: ProblemKind, cause: String, remedy: String) {
+    package init(_ kind: ProblemKind, cause: String, remedy: RemedyDocument?) {
         type = kind.type
         title = kind.title
         status = kind.status
-        detail = remedy.isEmpty ? cause : "\(cause) \(remedy)"
+        code = kind.rawValue
+        detail = cause
         self.remedy = remedy
     }
+
+    package init(_ kind: ProblemKind, cause: String, remedy: String) {
+        self.init(kind, cause: cause, remedy: remedy.isEmpty ? nil : RemedyDocument(text: remedy))
+    }
+
+    /// The cause and the advice, for a terminal.
+    package var whole: String { detail.followed(by: remedy) }
 
     /// The kind of the problem; nil for a type that this version does not know.
     package var kind: ProblemKind? { ProblemKind(type: type) }

@@ -78,8 +78,8 @@ package struct GatewayWrite: Hashable, Sendable {
 /// The answer to a read, with its context.
 package enum GatewayRead<Value: Sendable>: Sendable {
     case value(Value, AnswerContext)
-    /// No master was found within the time limit. `cause` is a sentence.
-    case refused(cause: String, AnswerContext)
+    /// No master was found within the time limit.
+    case refused(cause: Message, AnswerContext)
 }
 
 extension AsyncStream<LogIndex> {

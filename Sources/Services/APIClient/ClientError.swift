@@ -49,7 +49,7 @@ package enum ClientError: Error, Hashable, Sendable {
             run `ovm task show \(task)`. Repeat your original command only if the task was unsuccessful.
             """
         case .problem(let problem):
-            problem.commandLineDetail
+            problem.callingVolume("disk", list: .volumes).whole
         case .badAnswer(let cause, let remedy):
             remedy.map { "\(cause) \($0)" } ?? cause
         case .cancelled:

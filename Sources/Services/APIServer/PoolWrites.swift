@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import AgentPorts
 import APIDocuments
@@ -61,7 +62,7 @@ final class PoolWrites: Sendable {
         case .notTaken(let cause): throw .notTaken(cause, written.context)
         case .unknown(let cause):
             audit.recordUnknownOutcome(of: command, by: principal, request)
-            throw .outcomeUnknown(cause)
+            throw .outcomeUnknown(cause.words)
         }
     }
 
@@ -161,7 +162,10 @@ final class PoolWrites: Sendable {
             return (answer, decision.servers, nil)
         }
         if case .value((let answer, let servers, let unknown), _) = read {
-            if let unknown { (problem.problem.detail, problem.problem.remedy) = (unknown.detail, unknown.remedy) }
+            if var unknown {
+                unknown.refusal = problem.problem.refusal
+                problem.problem = unknown
+            }
             problem.problem.meta = answer
             problem.problem.servers = servers
         }
@@ -233,14 +237,9 @@ final class PoolWrites: Sendable {
 }
 
 extension APIRefusal {
-    /// Creates a problem from a refusal of the state machine. The refusal's type decides the problem's type. Its first sentence is the
-    /// cause, and all others are the remedy. If no server fits, the sentences about each server also belong to the cause.
+    /// Creates a problem from a refusal of the state machine. The refusal's type decides the problem's type.
     init(_ refusal: PoolRefusal) {
-        let sentences = refusal.message.split(separator: ". ")
-        let remedy = sentences.dropFirst().drop { refusal.type == .noServerFits && $0.hasPrefix("Server ") }
-        let cause = sentences.dropLast(remedy.count).joined(separator: ". ")
-        self.init(Self.kind(of: refusal.type), cause: APIRefusal.sentence(cause), remedy: remedy.joined(separator: ". "))
-        problem.detail = refusal.message
+        self.init(Self.kind(of: refusal.type), refusal.message)
         problem.refusal = refusal.type.rawValue
     }
 

@@ -6,33 +6,33 @@ import PoolModel
 enum References {
     static func machine(_ request: APIRequest) throws(APIRefusal) -> MachineReference {
         let text = request.parameter("name")
-        guard let name = VirtualMachineName(text) else { throw .notFound("virtual machine", text, list: "GET /v1/vms") }
+        guard let name = VirtualMachineName(text) else { throw .notFound("virtual machine", text, list: .machines) }
         return .named(name)
     }
 
     static func server(_ request: APIRequest) throws(APIRefusal) -> MemberReference { try server(named: request.parameter("name")) }
 
     static func server(named text: String) throws(APIRefusal) -> MemberReference {
-        guard let name = ServerName(text) else { throw .notFound("server", text, list: "GET /v1/servers") }
+        guard let name = ServerName(text) else { throw .notFound("server", text, list: .servers) }
         return .named(name)
     }
 
     static func rule(_ request: APIRequest) throws(APIRefusal) -> RuleReference { try rule(named: request.parameter("name")) }
 
     static func rule(named text: String) throws(APIRefusal) -> RuleReference {
-        guard let name = RuleName(text) else { throw .notFound("rule", text, list: "GET /v1/rules") }
+        guard let name = RuleName(text) else { throw .notFound("rule", text, list: .rules) }
         return .named(name)
     }
 
     static func account(_ request: APIRequest) throws(APIRefusal) -> AccountReference { try account(named: request.parameter("name")) }
 
     static func account(named text: String) throws(APIRefusal) -> AccountReference {
-        guard NameRule.accepts(text, longest: 64) else { throw .notFound("account", text, list: "GET /v1/accounts") }
+        guard NameRule.accepts(text, longest: 64) else { throw .notFound("account", text, list: .accounts) }
         return .named(text)
     }
 
     static func group(named text: String) throws(APIRefusal) -> GroupReference {
-        guard let name = GroupName(text) else { throw .notFound("group", text, list: "GET /v1/groups") }
+        guard let name = GroupName(text) else { throw .notFound("group", text, list: .groups) }
         return .named(name)
     }
 
@@ -44,17 +44,17 @@ enum References {
     }
 
     static func repository(named text: String) throws(APIRefusal) -> RepositoryReference {
-        guard let name = RepositoryName(text) else { throw .notFound("repository", text, list: "GET /v1/repositories") }
+        guard let name = RepositoryName(text) else { throw .notFound("repository", text, list: .repositories) }
         return .named(name)
     }
 
     static func volume(named text: String) throws(APIRefusal) -> VolumeReference {
-        guard let name = VolumeName(text) else { throw .notFound("volume", text, list: "GET /v1/volumes") }
+        guard let name = VolumeName(text) else { throw .notFound("volume", text, list: .volumes) }
         return .named(name)
     }
 
     static func template(named text: String) throws(APIRefusal) -> TemplateReference {
-        guard let name = TemplateName(text) else { throw .notFound("template", text, list: "GET /v1/templates") }
+        guard let name = TemplateName(text) else { throw .notFound("template", text, list: .templates) }
         return .named(name)
     }
 }

@@ -19,7 +19,7 @@ extension AgentLoop: PoolGateway {
         await handOver { loop in
             // An agent that has ended would never answer.
             guard !loop.hasEnded else {
-                return answer.give(GatewayWrite(answer: .notTaken(cause: Self.endingCause), context: loop.answerContext()))
+                return answer.give(GatewayWrite(answer: .notTaken(cause: .agentIsStopping), context: loop.answerContext()))
             }
             loop.writes[client] = answer
             loop.take(.submit(client, command, principal: principal, reason: reason, idempotency: idempotency, expected: expected))
@@ -32,7 +32,7 @@ extension AgentLoop: PoolGateway {
     ) async -> GatewayRead<Value> {
         guard consistency == .stale else { return await confirmedCopy(trying: nil).map { body($0.state, $1) } }
         let (copy, hasEnded) = await shared.copy()
-        guard !hasEnded else { return .refused(cause: Self.endingCause, copy.context) }
+        guard !hasEnded else { return .refused(cause: .agentIsStopping, copy.context) }
         let context = copy.context(at: ports.clock.now().monotonic)
         return .value(body(copy.state, context), context)
     }
@@ -61,7 +61,7 @@ extension AgentLoop: PoolGateway {
     private nonisolated(nonsending) func confirmedCopy(trying entry: PoolEntry?) async -> GatewayRead<StateCopy> {
         let (client, answer) = (makeClient(), PendingAnswer<GatewayRead<StateCopy>>())
         await handOver { loop in
-            guard !loop.hasEnded else { return answer.give(.refused(cause: Self.endingCause, loop.answerContext())) }
+            guard !loop.hasEnded else { return answer.give(.refused(cause: .agentIsStopping, loop.answerContext())) }
             guard !answer.isGiven else { return }
             loop.reads[client] = PendingRead(answer: answer, entry: entry)
             loop.take(.read(client, .linearizable))
@@ -71,7 +71,7 @@ extension AgentLoop: PoolGateway {
         } onCancel: {
             onLoop { loop in
                 if loop.reads.removeValue(forKey: client) != nil { loop.take(.abandoned(client)) }
-                answer.give(.refused(cause: "the client has disconnected", loop.answerContext()))
+                answer.give(.refused(cause: .clientDisconnected, loop.answerContext()))
             }
         }
     }

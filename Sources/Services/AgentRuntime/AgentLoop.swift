@@ -1,3 +1,4 @@
+import PoolMessages
 package import AgentCore
 import AgentPorts
 package import EventLoops
@@ -152,7 +153,6 @@ package actor AgentLoop {
     var hasEnded: Bool { end != nil }
 
     /// The cause for clients that get no answer from an agent that has ended.
-    static let endingCause = "this server's agent is stopping"
 
     // MARK: Effects
 
@@ -185,9 +185,9 @@ package actor AgentLoop {
             case .applied(let index): for watcher in watchers.values { watcher.yield(index) }
             case .mastershipChanged(let status): logMastership(status)
             case .goodbye: ports.peers.goodbye()
-            case .notice(let level, let sentence): logNotice(level, sentence)
-            case .halt(let sentence): finish(.halted(sentence))
-            case .retire(let sentence): finish(.retired(sentence))
+            case .notice(let level, let message): logNotice(level, message.words)
+            case .halt(let message): finish(.halted(message.words))
+            case .retire(let message): finish(.retired(message.words))
             case .stopped: finish(.stopped)
             }
         }
@@ -302,10 +302,10 @@ package actor AgentLoop {
     private func failWaitingClients() {
         let waiting = writes
         writes = [:]
-        for write in waiting.values { write.give(GatewayWrite(answer: .unknown(cause: Self.endingCause), context: answerContext())) }
+        for write in waiting.values { write.give(GatewayWrite(answer: .unknown(cause: .agentIsStopping), context: answerContext())) }
         let readers = reads
         reads = [:]
-        for read in readers.values { read.answer.give(.refused(cause: Self.endingCause, answerContext())) }
+        for read in readers.values { read.answer.give(.refused(cause: .agentIsStopping, answerContext())) }
         for reader in progressReads.values { reader.resume(returning: []) }
         progressReads = [:]
         for watcher in watchers.values { watcher.finish() }

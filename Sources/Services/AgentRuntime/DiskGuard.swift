@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import AgentPorts
 import PoolModel
@@ -23,7 +24,9 @@ struct DiskGuard: Sendable {
                 return .operationEnded(id, .failed(cause: error.message))
             }
         case .store(let attempt, .delete(let place), _):
-            do throws(VolumeError) { try await requireUnused(place) } catch { return .storageEnded(attempt, .failed(cause: error.message)) }
+            do throws(VolumeError) { try await requireUnused(place) } catch {
+                return .storageEnded(attempt, .failed(cause: .foreign(error.message)))
+            }
         default: break
         }
         return nil
@@ -180,7 +183,7 @@ struct DiskGuard: Sendable {
         case .outcome(.refused(let refusal), _):
             // A machine that is off may have lost the disk meanwhile, or may be gone.
             guard claims.contains(where: { !$0.parts.isEmpty }) else { return }
-            throw VolumeError(.other, refusal.message)
+            throw VolumeError(.other, refusal.message.words)
         case .notTaken, .unknown: throw Self.unconfirmed
         }
     }

@@ -13,13 +13,7 @@ struct StorageWorker: Sendable {
         _ operation: StorageOperation, as attempt: StorageAttempt, progress: @escaping @Sendable (Int) -> Void,
         cancellation: AsyncStream<Never>
     ) async -> StorageOperationResult {
-        guard let volumes else {
-            return .failed(
-                cause: """
-                    The server that received this task cannot manage storage. Add a server that has the role `utility`. To begin, create a \
-                    join token: `ovm pool token create --role utility`.
-                    """)
-        }
+        guard let volumes else { return .failed(cause: .serverCannotManageStorage) }
         return await withTaskGroup(of: StorageOperationResult?.self) { group in
             group.addTask { await volumes.perform(operation, as: attempt, progress: progress) }
             group.addTask {

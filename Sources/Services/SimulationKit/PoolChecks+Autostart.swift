@@ -1,3 +1,4 @@
+import PoolMessages
 import PoolModel
 import PoolStateMachine
 
@@ -27,7 +28,8 @@ extension PoolChecks {
     var unstarted: String? {
         for machine in reference.machinesInOrder where machine.waitsForStart {
             guard reference.outlook(ofStarting: machine) != .impossible else { continue }
-            return "Virtual machine \(machine.name) should run again, but is off: \(reference.blockedReason(toStarting: machine) ?? "")"
+            return
+                "Virtual machine \(machine.name) should run again, but is off: \(reference.blockedReason(toStarting: machine)?.words ?? "")"
         }
         for id in interrupted.sorted() {
             guard let machine = reference.machines[id], machine.placement == nil, machine.awaitedStart == nil else { continue }

@@ -1,3 +1,4 @@
+import PoolMessages
 import PoolModel
 import PoolStateMachine
 
@@ -64,7 +65,7 @@ extension PoolChecks {
         for job in reference.storageJobs.values.sorted(by: { $0.id < $1.id }) {
             // A server in maintenance gets no new tasks. Nor does a lost one, which may have been lost before its first session.
             let isWaiting = job.server == nil && reference.activeServers.allSatisfy { $0.isInMaintenance || !$0.isSessionOpen }
-            if !isWaiting { return "Storage task \(job.id) has not ended: \(reference.tasks[job.id]?.cause ?? "")" }
+            if !isWaiting { return "Storage task \(job.id) has not ended: \(reference.tasks[job.id]?.cause.words ?? "")" }
         }
         for path in storage.files.keys.sorted() where reference.volumes.at(path) == nil && storage.foreign[path] == nil {
             return "The file \(path) belongs to no volume."

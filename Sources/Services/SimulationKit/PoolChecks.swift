@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import MachineLifecycle
 import PoolModel
@@ -133,7 +134,9 @@ struct PoolChecks {
         guard case .machine(.numbered(let machine), .start) = command.command, case .done = outcome,
             reference.machines[machine]?.changedAt == entry.index
         else { return nil }
-        if let words = reference.sightingWords(of: machine) { return "Virtual machine \(machine) was placed although \(words)." }
+        if let sighting = reference.sightings(of: machine).first {
+            return "Virtual machine \(machine) was placed although \(sighting.message.words)."
+        }
         return ruleBroken(byPlacing: machine)
     }
 

@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import PoolModel
 import PoolStateMachine
@@ -35,7 +36,7 @@ extension PoolSimulation {
                 let made = PoolAuthority(key: key, certificate: key.bytes, privateKey: key.bytes)
                 queueInput(.authorityMade(made), for: server, after: random.nanoseconds(100_000...5_000_000))
             case .applied, .mastershipChanged, .goodbye, .notice, .answerProgress, .useAuthority, .useCertificate, .dismissedChanged: break
-            case .halt(let sentence), .retire(let sentence): halted(server, sentence)
+            case .halt(let message), .retire(let message): halted(server, message.words)
             case .stopped: end(server, isOrderly: true)
             }
         }

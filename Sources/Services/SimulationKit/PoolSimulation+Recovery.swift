@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import PoolModel
 import PoolStateMachine
@@ -113,7 +114,7 @@ extension PoolSimulation {
                 if !running.isEmpty { return "Virtual machine \(machine.name) is Suspended, but a domain of it runs." }
             case .initializing, .shuttingDown, .rebooting, .pausing, .unpausing, .paused, .suspending, .resuming, .migrating,
                 .unknown:
-                return "Virtual machine \(machine.name) is \(machine.status.rawValue): \(machine.cause)"
+                return "Virtual machine \(machine.name) is \(machine.status.rawValue): \(machine.cause.words)"
             }
         }
         if let unstarted = checks.unstarted { return unstarted }

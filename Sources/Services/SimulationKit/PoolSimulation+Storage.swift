@@ -65,7 +65,7 @@ extension PoolSimulation {
     /// - Returns: the result after the last step.
     private func advance(_ work: SimulatedStorageWork, _ attempt: StorageAttempt) -> StorageOperationResult? {
         if let (place, size) = work.operation.product { return make(place, size, work, attempt) }
-        if !isHealing, random.happens(settings.faults.storageFailureMillionths) { return .failed(cause: "The storage failed.") }
+        if !isHealing, random.happens(settings.faults.storageFailureMillionths) { return .failed(cause: .foreign("The storage failed.")) }
         switch work.operation {
         case .prepare(let place):
             storage.identity = storage.identity ?? place.identity
@@ -91,7 +91,7 @@ extension PoolSimulation {
         }
         if !isHealing, random.happens(settings.faults.storageFailureMillionths) {
             storage.discard(path, of: attempt.job)
-            return .failed(cause: "The storage is full.")
+            return .failed(cause: .foreign("The storage is full."))
         }
         switch work.steps {
         case 1: storage.write(place, as: attempt, size: size, isComplete: false)

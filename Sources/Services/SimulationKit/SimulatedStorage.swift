@@ -76,7 +76,7 @@ struct SimulatedStorage {
         if !forgets { discard(path, of: attempt.job) }
         if let file = files[path] {
             return file.job == attempt.job && file.volume == place.label.identity
-                ? .done(StorageFindings(size: file.size)) : .failed(cause: "\(path) exists already. Choose another name.")
+                ? .done(StorageFindings(size: file.size)) : .failed(cause: .foreign("\(path) exists already. Choose another name."))
         }
 
         return nil
@@ -90,7 +90,7 @@ struct SimulatedStorage {
     /// Gives a draft its final name. It never replaces another file.
     mutating func publish(_ path: String, as attempt: StorageAttempt) -> StorageOperationResult {
         guard let draft = drafts.removeValue(forKey: Draft(path: path, attempt: attempt)), files[path] == nil else {
-            return .failed(cause: "The draft of \(path) has disappeared. Try again.")
+            return .failed(cause: .foreign("The draft of \(path) has disappeared. Try again."))
         }
         files[path] = draft
         return .done(StorageFindings(size: draft.size))
@@ -105,7 +105,7 @@ struct SimulatedStorage {
     mutating func grow(_ place: VolumePlace, to size: Mebibytes) -> StorageOperationResult {
         let path = place.path
         guard let file = files[path], file.volume == place.label.identity else {
-            return .failed(cause: "\(path) is missing. Look at the storage.")
+            return .failed(cause: .foreign("\(path) is missing. Look at the storage."))
         }
         files[path]?.size = max(file.size, size)
         return .done(StorageFindings(size: max(file.size, size)))

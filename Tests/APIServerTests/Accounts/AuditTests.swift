@@ -73,7 +73,7 @@ struct AuditTests {
         let usual = try await scene.send("GET", path)
         await scene.gateway.loseMaster()
         await scene.gateway.refuseLinearizableReads("no master")
-        await scene.gateway.answerWrites(with: .notTaken(cause: "no master"))
+        await scene.gateway.answerWrites(with: .notTaken(cause: .foreign("no master")))
         let strict = try await scene.send("GET", "/v1/vms/web01/console/log")
         let masterless = try await scene.send("GET", path, headers: ["ovm-reason": "crash"])
 
@@ -168,7 +168,7 @@ struct AuditTests {
             .observed(machine.id, server: server, session: SessionNumber(1), epoch: machine.epoch, .running), .server(server))
 
         let reply = try await scene.reply("GET", "/v1/vms/web01/console", headers: ConsoleRouteTests.upgrade)
-        await scene.gateway.answerWrites(with: .unknown(cause: "nobody answered"))
+        await scene.gateway.answerWrites(with: .unknown(cause: .foreign("nobody answered")))
         _ = try await scene.send("POST", "/v1/vms/web01/stop")
 
         #expect(reply.status == 101)

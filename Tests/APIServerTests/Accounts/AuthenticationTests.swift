@@ -150,16 +150,16 @@ struct WritingTests {
         let scene = try await Scene()
         _ = try await scene.createMachine()
 
-        await scene.gateway.answerWrites(with: .notTaken(cause: "no master was found within 10 s"))
+        await scene.gateway.answerWrites(with: .notTaken(cause: .foreign("no master was found within 10 s")))
         let notTaken = try await scene.send("POST", "/v1/vms/web01/start")
-        await scene.gateway.answerWrites(with: .unknown(cause: "no answer came within 10 s"))
+        await scene.gateway.answerWrites(with: .unknown(cause: .foreign("no answer came within 10 s")))
         let unknown = try await scene.send("POST", "/v1/vms/web01/start")
 
         #expect(notTaken.status == 503)
         #expect(notTaken.headers["Retry-After"] == "1")
         #expect(unknown.status == 504)
         #expect(unknown.problem?.type == "urn:ovm:problem:outcome-unknown")
-        #expect(unknown.problem?.detail.contains("No answer came within 10 s.") == true)
+        #expect(unknown.problem?.arguments?["reason"] == "No answer came within 10 s.")
     }
 
     @Test("a repeated request with the same key is carried out once, and gets the same answer")

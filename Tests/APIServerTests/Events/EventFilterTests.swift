@@ -92,7 +92,7 @@ struct EventFilterTests {
 
         let refused = try await scene.send("GET", "/v1/events?object=\(kind)/data")
 
-        #expect(refused.problem?.remedy.contains("volume/data") == true)
+        #expect(refused.problem?.remedy?.whole.contains("volume/data") == true)
         #expect(try await scene.send("GET", "/v1/events?object=volume/data").status == 200)
     }
 

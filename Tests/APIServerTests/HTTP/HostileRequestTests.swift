@@ -22,7 +22,7 @@ struct HostileRequestTests {
 
         #expect((400...422).contains(answer.status))
         #expect(answer.headers["Content-Type"] == "application/problem+json")
-        #expect(answer.problem?.remedy.isEmpty == false)
+        #expect(answer.problem?.remedy?.whole.isEmpty == false)
     }
 
     @Test("JSON that is nested too deeply is refused")

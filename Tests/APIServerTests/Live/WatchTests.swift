@@ -88,7 +88,7 @@ struct WatchTests {
         while try await page.next() != nil {}
 
         let again = try await pool.scene.send("GET", "/v1/watch", as: "mallory", headers: ["last-event-id": "\(index)"])
-        #expect(again.status == 410 && again.problem?.remedy.contains("Read the current state again") == true)
+        #expect(again.status == 410 && again.problem?.remedy?.whole.contains("Read the current state again") == true)
         #expect(try await pool.scene.send("GET", "/v1/watch?since=99999").status == 404)
         #expect(try await pool.scene.send("GET", "/v1/watch", as: nil).status == 401)
     }

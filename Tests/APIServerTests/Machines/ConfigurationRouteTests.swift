@@ -51,7 +51,9 @@ struct ConfigurationRouteTests {
 
         #expect(allowed.status == 200, "\(allowed.text)")
         #expect(try allowed.document(MachineDocument.self).requirements.onCrash == "preserve")
-        #expect(refused.status == 409 && refused.problem?.remedy == "Stop it first: `ovm vm stop web01`.", "\(refused.text)")
+        #expect(
+            refused.status == 409 && refused.problem?.code == Message.changeNeedsPowerOff.code
+                && refused.problem?.remedy?.action == "vm-stop", "\(refused.text)")
     }
 
     @Test("a new text is refused if the configuration has changed since it was read")

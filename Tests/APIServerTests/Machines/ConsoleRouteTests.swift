@@ -46,7 +46,7 @@ struct ConsoleRouteTests {
         let placement = try #require(machine.placement)
         let crash = PoolCommand.observed(
             machine.id, server: placement.server, session: SessionNumber(1), epoch: placement.epoch,
-            .stopped(.crashed, cause: "It crashed."))
+            .stopped(.crashed, cause: .foreign("It crashed.")))
         await scene.gateway.apply(crash, .server(placement.server))
 
         let after = try await scene.send("GET", "/v1/vms/web01/console/log")
@@ -104,7 +104,8 @@ struct ConsoleRouteTests {
             #expect(request.principal == "operator ulla" && consoles.servers.last == machine.placement?.server)
         }
         let events = await noted(scene)
-        #expect(events.map(\.principal) == ["operator ulla", "operator ulla"] && events.allSatisfy { $0.reason == "boot hangs" })
+        #expect(
+            events.map(\.principal.description) == ["operator ulla", "operator ulla"] && events.allSatisfy { $0.reason == "boot hangs" })
     }
 
     @Test("a request without the right, or for a machine that does not run, is refused and causes no event")
@@ -137,7 +138,7 @@ struct ConsoleRouteTests {
         ] {
             consoles.fail(failure)
             let answer = try await scene.send("GET", "/v1/vms/web01/console", headers: Self.upgrade)
-            #expect(answer.status == status && answer.problem?.detail == failure.message)
+            #expect(answer.status == status && answer.problem?.whole == failure.message)
         }
         #expect(await noted(scene).isEmpty)
     }
@@ -146,7 +147,7 @@ struct ConsoleRouteTests {
     func unnoted() async throws {
         let scene = try await scene()
         try await start(scene)
-        await scene.gateway.answerWrites(with: .notTaken(cause: "no master was found."))
+        await scene.gateway.answerWrites(with: .notTaken(cause: .foreign("no master was found.")))
 
         let answer = try await scene.send("GET", "/v1/vms/web01/console", headers: Self.upgrade)
 
@@ -164,7 +165,7 @@ struct ConsoleRouteTests {
         #expect(answer.status == 200 && answer.text == "caf\u{E9} \u{1B}[1m\n")
         #expect(answer.headers["Content-Type"] == "text/plain; charset=utf-8")
         #expect(answer.headers["X-Content-Type-Options"] == "nosniff" && answer.headers["Cache-Control"] == "no-store")
-        #expect(await noted(scene).map(\.text).count == 1)
+        #expect(await noted(scene).count == 1)
     }
 
     @Test("the number of consoles is limited for each principal and in total")

@@ -105,7 +105,7 @@ struct DeviceRouteTests {
         let change = await scene.gateway.state.machines[id]?.deviceChange
 
         #expect(begun.status == 202 && begun.headers["Location"] == "/v1/tasks/\(task)", "\(begun.text)")
-        #expect(meanwhile.status == 409 && meanwhile.problem?.detail.contains("device change (xvdb)") == true)
+        #expect(meanwhile.status == 409 && meanwhile.problem?.code == Message.busyWithDeviceChange.code)
         #expect(!during.contains("xvdb") && after.contains("xvdb"))
         #expect(try await scene.send("GET", "/v1/tasks/\(task)").document(TaskDocument.self).kind == "change-device")
         #expect(forced.status == 202)
@@ -166,7 +166,7 @@ struct DeviceRouteTests {
 
         let answer = try await scene.send(method, path, body)
 
-        #expect(answer.status == status && answer.problem?.detail.contains(words) == true, "\(answer.text)")
+        #expect(answer.status == status && answer.problem?.whole.contains(words) == true, "\(answer.text)")
         #expect(await scene.gateway.entries.count == before)
     }
 

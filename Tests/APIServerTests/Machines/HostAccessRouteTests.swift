@@ -33,8 +33,8 @@ struct HostAccessRouteTests {
             let answer = try await create(Self.configuration(line), as: "ulla", in: scene)
 
             #expect(answer.status == 403 && answer.problem?.refusal == "administrator-needed", "\(line): \(answer.text)")
-            #expect(answer.problem?.detail.contains(word) == true, "\(line): \(answer.text)")
-            #expect(answer.problem?.detail.contains("an administrator") == true, "\(line)")
+            #expect(answer.problem?.whole.contains(word) == true, "\(line): \(answer.text)")
+            #expect(answer.problem?.whole.contains("an administrator") == true, "\(line)")
         }
         #expect(await scene.gateway.state.machines.isEmpty)
     }

@@ -17,7 +17,7 @@ struct LockRouteTests {
 
         #expect(locked.locked && locked.operations == ["start"])
         #expect(refused.status == 409 && refused.problem?.refusal == "machine-locked")
-        #expect(refused.problem?.remedy == "Unlock it first: `ovm vm unlock web01`.", "\(refused.text)")
+        #expect(refused.problem?.remedy?.action == "vm-unlock" && refused.problem?.remedy?.target == "web01", "\(refused.text)")
         #expect(listed.map(\.locked) == [true])
         #expect(!unlocked.locked)
         #expect(try await scene.send("DELETE", "/v1/vms/web01").status == 200)

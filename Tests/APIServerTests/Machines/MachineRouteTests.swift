@@ -24,8 +24,8 @@ struct MachineRouteTests {
         let plain = try await scene.send(method, path)
         let keyed = try await scene.send(method, path, headers: ["idempotency-key": "0b2e4a52-6a0e-4f8e-9f43-4a7a1c3f7d10"])
 
-        #expect(plain.problem?.detail == detail)
-        #expect(keyed.problem?.detail == detail)
+        #expect(plain.problem?.whole == detail)
+        #expect(keyed.problem?.whole == detail)
         #expect(keyed.problem?.kind == .notFound)
     }
 
@@ -135,8 +135,8 @@ struct MachineRouteTests {
         let changed = try await scene.send("PATCH", "/v1/vms/web01", #"{"preferredServers": ["beta", "betta"]}"#)
         let ruled = try await scene.send("PATCH", "/v1/vms/web01", #"{"addRules": ["spread"]}"#)
 
-        #expect(created.problem?.kind == .notFound && created.problem?.remedy.contains("alpha") == true, "\(created)")
-        #expect(changed.problem?.kind == .notFound && changed.problem?.remedy.contains("beta") == true, "\(changed)")
+        #expect(created.problem?.kind == .notFound && created.problem?.remedy?.whole.contains("alpha") == true, "\(created)")
+        #expect(changed.problem?.kind == .notFound && changed.problem?.remedy?.whole.contains("beta") == true, "\(changed)")
         #expect(ruled.problem?.kind == .notFound && ruled.problem?.detail.contains("spread") == true, "\(ruled)")
     }
 
@@ -164,8 +164,8 @@ struct MachineRouteTests {
 
         #expect(answer.status == 409)
         #expect(answer.problem?.refusal == "machine-name-taken")
-        let remedy = "Choose another name, or look at that machine: `ovm vm show web01`."
-        #expect(answer.problem?.detail == "There is already a virtual machine named web01. \(remedy)" && answer.problem?.remedy == remedy)
+        #expect(answer.problem?.code == Message.machineExists.code && answer.problem?.arguments == ["vm": "web01"])
+        #expect(answer.problem?.remedy?.action == "vm-show")
         #expect(answer.problem?.meta?.master == "alpha")
     }
 
@@ -210,7 +210,7 @@ struct MachineRouteTests {
         #expect(renamed.status == 200)
         #expect(try renamed.document(MachineDocument.self).name == "erp")
         #expect(renamed.headers["ETag"] != nil)
-        #expect(running.status == 409 && running.problem?.detail.contains("cannot be renamed") == true)
+        #expect(running.status == 409 && running.problem?.arguments?["operation"] == "rename")
         #expect(try await scene.send("GET", "/v1/vms/web01").status == 404 && shown.status == 200)
         #expect(try await scene.send("PATCH", "/v1/vms/erp", #"{"name": "a b"}"#).status == 400)
     }
@@ -318,7 +318,7 @@ struct MachineRouteTests {
         #expect(answer.problem?.servers?.map { $0.refusal?.type } == ["not-enough-memory", "not-preferred"])
         #expect(answer.problem?.servers?.first?.refusal?.message == "alpha has 4096 MiB of memory free, but the machine needs 5000 MiB.")
         #expect(answer.problem?.detail.hasPrefix("No server can take virtual machine web01. Server alpha has 4096 MiB") == true)
-        #expect(answer.problem?.remedy.hasPrefix("Stop other virtual machines") == true)
+        #expect(answer.problem?.code == Message.noServerFits.code && answer.problem?.remedy?.action == "vm-set")
     }
 
     @Test("an explanation of a machine that cannot start has the same reason as the start, unless its server is assumed to be gone")

@@ -49,8 +49,7 @@ struct MigrationRouteTests {
         let hindered = try await scene.send("GET", "/v1/vms/web01/explain").document(ExplanationDocument.self)
 
         #expect(larger.chosen == nil && larger.remedy == nil)
-        #expect(
-            hindered.remedy == "An account with the role `manager` can take alpha out of maintenance: `ovm server maintenance off alpha`.")
+        #expect(hindered.remedy?.action == "server-maintenance-off" && hindered.remedy?.target == "alpha")
     }
 
     @Test("the check has the advice of the refusal, and names a suitable server if the requested one is not")
@@ -64,10 +63,9 @@ struct MigrationRouteTests {
         let refused = try await scene.send("POST", "/v1/vms/web01/migrate", #"{"server":"beta"}"#)
 
         #expect(free.remedy == nil)
-        #expect(there.remedy == "Choose another server, for example beta.")
-        #expect(
-            hindered.remedy == "An account with the role `manager` can take beta out of maintenance: `ovm server maintenance off beta`.")
-        #expect(refused.problem?.detail.hasSuffix("`ovm server maintenance off beta`.") == true, "\(refused.text)")
+        #expect(there.remedy?.text == "Choose another server, for example beta.")
+        #expect(hindered.remedy?.action == "server-maintenance-off" && hindered.remedy?.target == "beta")
+        #expect(refused.problem?.remedy == hindered.remedy, "\(refused.text)")
     }
 
     @Test("a migration that is not possible is a conflict with each server's reason, and invalid requests are refused")
@@ -86,6 +84,6 @@ struct MigrationRouteTests {
         #expect(
             there.status == 409 && there.problem?.detail.contains("That server already hosts the machine") == true, "\(there.text)")
         #expect([nobody.status, fast.status, unknown.status, off.status] == [404, 400, 404, 409], "\(fast.text)")
-        #expect(off.problem?.detail.contains("cannot migrate, because its status is PoweredOff") == true)
+        #expect(off.problem?.code == Message.cannotMigrateInStatus.code && off.problem?.arguments?["status"] == "PoweredOff")
     }
 }

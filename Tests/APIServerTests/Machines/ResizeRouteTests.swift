@@ -20,7 +20,7 @@ struct ResizeRouteTests {
         for answer in [refused, unconfirmed] {
             #expect(answer.status == 409 && answer.problem?.refusal == "force-needed", "\(answer.text)")
         }
-        #expect(refused.problem?.remedy == "If you accept this risk, add `--force`: `ovm vm set web01 --memory 64M --force`.")
+        #expect(refused.problem?.code == Message.memoryLossNeedsForce.code && refused.problem?.arguments?["memory"] == .integer(64))
         #expect(forced.status == 202, "\(forced.text)")
     }
 }

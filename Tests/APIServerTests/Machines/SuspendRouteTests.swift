@@ -20,7 +20,7 @@ struct SuspendRouteTests {
         let listed = try await scene.send("GET", "/v1/vms").document(Page<MachineDocument>.self)
         let suspended = try await scene.send("POST", "/v1/vms/web01/suspend")
         await scene.observe(id, .suspended)
-        await scene.observe(id, .stopped(.requested, cause: "Its memory is in its saved state."))
+        await scene.observe(id, .stopped(.requested, cause: .foreign("Its memory is in its saved state.")))
         let resting = try await scene.send("GET", "/v1/vms/web01").document(MachineDocument.self)
         let start = try await scene.send("POST", "/v1/vms/web01/start")
         let resumed = try await scene.send("POST", "/v1/vms/web01/resume")
@@ -33,9 +33,7 @@ struct SuspendRouteTests {
         #expect(suspended.status == 202 && resumed.status == 202, "\(suspended.text) \(resumed.text)")
         #expect(try resumed.document(TaskBegunDocument.self).task.kind == "resume")
         #expect(resting.status == "Suspended" && resting.savedState == savedState && resting.operations == ["resume", "stop"])
-        #expect(
-            start.problem?.remedy.hasSuffix(
-                "Resume it (`ovm vm resume web01`), or discard the saved memory with a forced stop (`ovm vm stop web01 --force`).") == true)
+        #expect(start.problem?.code == Message.wouldDiscardSavedState.code)
         #expect(resuming.status == "Resuming" && resuming.savedState == savedState)
     }
 }

@@ -20,7 +20,8 @@ struct OpenAPIProblemTests {
 
         #expect(said.kind == kind, sourceLocation: sourceLocation)
         #expect(shape(said.detail) == shape(shown.detail), sourceLocation: sourceLocation)
-        #expect(shape(said.remedy) == shape(shown.remedy), sourceLocation: sourceLocation)
+        #expect(shape(said.remedy?.whole ?? "") == shape(shown.remedy?.whole ?? ""), sourceLocation: sourceLocation)
+        #expect(said.code == shown.code, sourceLocation: sourceLocation)
         #expect(said.refusal == shown.refusal, sourceLocation: sourceLocation)
         #expect(said.servers?.map { $0.refusal?.type } == shown.servers?.map { $0.refusal?.type }, sourceLocation: sourceLocation)
     }
@@ -210,7 +211,7 @@ struct OpenAPIProblemTests {
         let entered = try await scene.send("DELETE", "/v1/vms/web01", headers: ["sec-fetch-site": "none"])
 
         for answer in [written, joined, fetched] {
-            #expect(answer.status == 403 && answer.problem?.remedy == "Use the web UI of this server, or `ovm`.", "\(answer.text)")
+            #expect(answer.status == 403 && answer.problem?.remedy?.whole == "Use the web UI of this server, or `ovm`.", "\(answer.text)")
         }
         #expect(read.status == 200 && entered.status == 404)
     }

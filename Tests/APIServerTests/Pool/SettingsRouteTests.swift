@@ -56,7 +56,7 @@ struct SettingsRouteTests {
         let answer = try await scene.send("PATCH", path, body)
 
         #expect(answer.status == 400)
-        #expect(answer.problem?.remedy.isEmpty == false)
+        #expect(answer.problem?.remedy?.whole.isEmpty == false)
         #expect(await scene.gateway.state.appliedIndex == index)
     }
 

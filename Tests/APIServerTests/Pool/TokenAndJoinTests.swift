@@ -189,8 +189,8 @@ struct TokenAndJoinTests {
             let answer = try await scene.send("POST", "/v1/join", bytes: try request(token, key: key, change: change), as: nil)
             let problem = try #require(answer.problem)
             #expect(problem.kind == kind, "\(problem.detail)")
-            #expect(problem.detail.contains(words), "\(problem.detail)")
-            #expect(problem.remedy.hasSuffix("."), "\(problem.remedy)")
+            #expect(problem.whole.contains(words), "\(problem.detail)")
+            #expect(problem.remedy?.whole.hasSuffix(".") == true, "\(problem)")
             #expect(!answer.text.contains(token.secretText))
         }
         #expect(try await scene.send("POST", "/v1/join", bytes: try request(token, key: key), as: nil).status == 200)

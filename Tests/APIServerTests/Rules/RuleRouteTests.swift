@@ -74,7 +74,7 @@ struct RuleRouteTests {
         #expect(rule.machines == ["web02", "web03"] && rule.tags == ["zone"])
         #expect(rule.members?.map(\.machine) == ["web02", "web03"])
         #expect(try await scene.send("PATCH", "/v1/rules/spread", #"{"removeMachines": ["web09"]}"#).problem?.refusal == "rule-membership")
-        #expect(try await scene.send("PATCH", "/v1/rules/sprad", "{}").problem?.detail.contains("Did you mean \"spread\"?") == true)
+        #expect(try await scene.send("PATCH", "/v1/rules/sprad", "{}").problem?.arguments?["nearest"] == "spread")
         #expect(try await scene.send("PATCH", "/v1/rules/spread", "{}", as: "vera").status == 403)
     }
 
@@ -117,9 +117,7 @@ struct RuleRouteTests {
         #expect(try changed.document(MachineDocument.self).rules == ["pair", "spread"])
         #expect(try left.document(MachineDocument.self).rules == ["spread"])
         #expect(refused.status == 409 && refused.problem?.refusal == "rule-membership")
-        #expect(
-            refused.problem?.remedy
-                == "To add virtual machine web03, give it the tag \"role\" (`ovm vm tag set web03 KEY VALUE`).")
+        #expect(refused.problem?.code == Message.ruleSelectsByTag.code && refused.problem?.arguments?["tags"] == ["role"])
         #expect(try await scene.send("GET", "/v1/vms/web03").document(MachineDocument.self).requirements.memoryMiB == 300)
         #expect(try await scene.send("PATCH", "/v1/vms/web03", #"{"addRules": ["none"]}"#).status == 404)
     }
@@ -198,7 +196,7 @@ struct RuleRouteTests {
         #expect(
             try await scene.send("POST", "/v1/rules", #"{"name": "x", "kind": "affinity", "machines": ["web01", "web9"]}"#).status == 404)
         #expect(try await scene.send("POST", "/v1/rules", opposite, as: "vera").status == 403)
-        #expect(try await scene.send("GET", "/v1/rules/sprad").problem?.detail.contains("Did you mean \"spread\"?") == true)
+        #expect(try await scene.send("GET", "/v1/rules/sprad").problem?.arguments?["nearest"] == "spread")
     }
 
     @Test("repeated requests with the same key create and delete a rule once")

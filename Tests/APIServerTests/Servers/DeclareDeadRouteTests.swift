@@ -1,3 +1,4 @@
+import PoolMessages
 import APIDocuments
 import PoolModel
 import PoolStateMachine
@@ -83,7 +84,7 @@ struct DeclareDeadRouteTests {
         let pool = try await scene.send("GET", "/v1/pool").document(PoolDocument.self)
         let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
 
-        #expect(pool.blockedReasons == [blockedReason])
-        #expect(beta.status == "blocked" && beta.blockedReason == blockedReason)
+        #expect(pool.blockedReasons == [blockedReason.words])
+        #expect(beta.status == "blocked" && beta.blockedReason?.followed(by: beta.remedy) == blockedReason.words)
     }
 }

@@ -20,6 +20,6 @@ struct SlowDiskRouteTests {
 
         #expect(alpha.facts?.slowWriteMilliseconds == 600)
         #expect(beta.facts != nil && beta.facts?.slowWriteMilliseconds == nil)
-        #expect(last?.text.hasSuffix("Warning: a write to the agent's data directory takes 600 ms, which is slow.") == true)
+        #expect(last?.message.includes(.slowWrites(milliseconds: 600)) == true)
     }
 }

@@ -62,7 +62,7 @@ struct ForeignGroupTests {
             let target = sample.target.replacing("NAME", with: name)
             let answer = try await pool.scene.send(sample.method, target, bytes: sample.body, as: "mallory", headers: headers)
             let problem = answer.problem
-            return "\(answer.status) \(problem?.detail ?? "") \(problem?.remedy ?? "") \(problem?.refusal ?? "")".replacing(
+            return "\(answer.status) \(problem?.detail ?? "") \(problem?.remedy?.whole ?? "") \(problem?.refusal ?? "")".replacing(
                 name, with: "NAME")
         }
 
@@ -86,7 +86,7 @@ struct ForeignGroupTests {
         let sameUUID = try await create("other", "uuid = \"5ec7e75e-0000-4000-8000-000000000001\"")
         let sameAddress = try await create("another", "vif = ['mac=00:16:3e:5e:c7:e7']")
 
-        #expect(sameName.status == 409 && sameName.problem?.detail == "The name payroll-db is taken in this pool. Choose another name.")
+        #expect(sameName.status == 409 && sameName.problem?.code == Message.machineNameIsTaken.code)
         #expect(sameUUID.status == 409 && !sameUUID.text.contains("payroll"))
         #expect(sameAddress.status == 403)
         #expect(!sameAddress.text.contains("payroll"))

@@ -87,7 +87,8 @@ struct TwoGroups {
         let (task, server) = (try #require(machine.task), try #require(machine.placement?.server))
         await scene.gateway.apply(
             .observed(
-                machine.id, server: server, session: SessionNumber(1), epoch: machine.epoch, .waiting(task, cause: "The vault is shut.")),
+                machine.id, server: server, session: SessionNumber(1), epoch: machine.epoch,
+                .waiting(task, cause: .foreign("The vault is shut."))),
             .server(server))
         let unmanagedDomain = UnmanagedDomain(machine: try await self.machine("payroll-web").id, domain: 77, epoch: nil)
         await scene.gateway.apply(

@@ -160,7 +160,7 @@ struct MachineDraftTests {
 
         let clone = try await storage.scene.send("POST", "/v1/vms/web01/clone", #"{"name": "b"}"#)
 
-        #expect(clone.status == 409 && clone.problem?.remedy.contains("ovm disk import") == true)
+        #expect(clone.status == 409 && clone.problem?.remedy?.whole.contains("ovm disk import") == true)
     }
 
     @Test("the disks of a deleted machine keep their names, so a new machine with its name gets other ones; `disks` deletes them too")

@@ -60,9 +60,9 @@ struct UploadTests {
         let form = try await patch(path, [1], at: 0, ["content-type": "text/plain"])
         let page = try await patch(path, [1], at: 0, ["host": "alpha:4443", "origin": "https://evil.example"])
 
-        #expect(late.status == 409 && late.problem?.remedy == "Continue at byte 0.")
+        #expect(late.status == 409 && late.problem?.remedy?.whole == "Continue at byte 0.")
         #expect([none, long, version].map(\.status) == [400, 413, 412])
-        #expect(json.status == 415 && json.problem?.remedy.contains(ResumableUpload.mediaType) == true && form.status == 415)
+        #expect(json.status == 415 && json.problem?.remedy?.whole.contains(ResumableUpload.mediaType) == true && form.status == 415)
         #expect(page.status == 403)
         #expect(storage.volumes.content(of: task).isEmpty)
     }
@@ -125,7 +125,7 @@ struct UploadTests {
         let (ended, last) = (try await patch(path, [1], at: 0), try await patch(path, [], at: 4))
         let unknown = try await patch("/v1/uploads/1", [1], at: 0)
 
-        #expect(full.status == 507 && full.problem?.remedy == "Delete volumes there.")
+        #expect(full.status == 507 && full.problem?.detail.hasSuffix("Delete volumes there.") == true)
         // A tus client asks for the offset once more after its last byte.
         #expect(ended.status == 409 && last.status == 204)
         #expect(unknown.status == 404)

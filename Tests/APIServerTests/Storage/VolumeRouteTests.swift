@@ -69,7 +69,7 @@ struct VolumeRouteTests {
         for route in PoolAPI.routes where route.method != "GET" && route.access != .everyone {
             let path = route.pattern.replacing(#/\{[a-z.]+\}/#, with: "1")
             let answer = try await scene.send(route.method, path, headers: ["Idempotency-Key": "again"])
-            #expect(answer.problem?.detail.contains("Idempotency-Key") == true, "\(route.method) \(path)")
+            #expect(answer.problem?.whole.contains("Idempotency-Key") == true, "\(route.method) \(path)")
         }
     }
 

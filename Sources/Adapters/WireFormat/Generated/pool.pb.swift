@@ -902,11 +902,20 @@ nonisolated struct WireSessionBlocked: Sendable {
 
   var session: UInt64 = 0
 
-  var blockedReason: String = String()
+  var blockedReason: WireMessage {
+    get {_blockedReason ?? WireMessage()}
+    set {_blockedReason = newValue}
+  }
+  /// Returns true if `blockedReason` has been explicitly set.
+  var hasBlockedReason: Bool {self._blockedReason != nil}
+  /// Clears the value of `blockedReason`. Subsequent reads from it will return its default value.
+  mutating func clearBlockedReason() {self._blockedReason = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _blockedReason: WireMessage? = nil
 }
 
 nonisolated struct WireServerFacts: Sendable {
@@ -1014,9 +1023,169 @@ nonisolated struct WireHostSettings: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var settings: [String] = []
+  var settings: [WireHostSetting] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireHostSetting: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var setting: WireHostSetting.OneOf_Setting? = nil
+
+  var key: String {
+    get {
+      if case .key(let v)? = setting {return v}
+      return String()
+    }
+    set {setting = .key(newValue)}
+  }
+
+  var disk: String {
+    get {
+      if case .disk(let v)? = setting {return v}
+      return String()
+    }
+    set {setting = .disk(newValue)}
+  }
+
+  var interface: String {
+    get {
+      if case .interface(let v)? = setting {return v}
+      return String()
+    }
+    set {setting = .interface(newValue)}
+  }
+
+  var more: UInt32 {
+    get {
+      if case .more(let v)? = setting {return v}
+      return 0
+    }
+    set {setting = .more(newValue)}
+  }
+
+  var display: Bool {
+    get {
+      if case .display(let v)? = setting {return v}
+      return false
+    }
+    set {setting = .display(newValue)}
+  }
+
+  var invalidConfiguration: Bool {
+    get {
+      if case .invalidConfiguration(let v)? = setting {return v}
+      return false
+    }
+    set {setting = .invalidConfiguration(newValue)}
+  }
+
+  var parameters: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Setting: Equatable, Sendable {
+    case key(String)
+    case disk(String)
+    case interface(String)
+    case more(UInt32)
+    case display(Bool)
+    case invalidConfiguration(Bool)
+
+  }
+
+  init() {}
+}
+
+/// A message for people without its words, or one of its arguments. Without a value it is the empty message.
+nonisolated struct WireMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of an argument. Empty for a whole message, and for a value in a list.
+  var name: String = String()
+
+  var value: WireMessage.OneOf_Value? = nil
+
+  /// A message. An agent keeps a code that it does not know.
+  var code: String {
+    get {
+      if case .code(let v)? = value {return v}
+      return String()
+    }
+    set {value = .code(newValue)}
+  }
+
+  var text: String {
+    get {
+      if case .text(let v)? = value {return v}
+      return String()
+    }
+    set {value = .text(newValue)}
+  }
+
+  var number: Int64 {
+    get {
+      if case .number(let v)? = value {return v}
+      return 0
+    }
+    set {value = .number(newValue)}
+  }
+
+  var flag: Bool {
+    get {
+      if case .flag(let v)? = value {return v}
+      return false
+    }
+    set {value = .flag(newValue)}
+  }
+
+  var mebibytes: UInt64 {
+    get {
+      if case .mebibytes(let v)? = value {return v}
+      return 0
+    }
+    set {value = .mebibytes(newValue)}
+  }
+
+  var kilobitsPerSecond: UInt64 {
+    get {
+      if case .kilobitsPerSecond(let v)? = value {return v}
+      return 0
+    }
+    set {value = .kilobitsPerSecond(newValue)}
+  }
+
+  var list: Bool {
+    get {
+      if case .list(let v)? = value {return v}
+      return false
+    }
+    set {value = .list(newValue)}
+  }
+
+  /// The arguments of a message, or the values of a list.
+  var parts: [WireMessage] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Value: Equatable, Sendable {
+    /// A message. An agent keeps a code that it does not know.
+    case code(String)
+    case text(String)
+    case number(Int64)
+    case flag(Bool)
+    case mebibytes(UInt64)
+    case kilobitsPerSecond(UInt64)
+    case list(Bool)
+
+  }
 
   init() {}
 }
@@ -1343,10 +1512,10 @@ nonisolated struct WireDump: Sendable {
     set {dump = .path(newValue)}
   }
 
-  var failure: String {
+  var failure: WireMessage {
     get {
       if case .failure(let v)? = dump {return v}
-      return String()
+      return WireMessage()
     }
     set {dump = .failure(newValue)}
   }
@@ -1355,7 +1524,7 @@ nonisolated struct WireDump: Sendable {
 
   nonisolated enum OneOf_Dump: Equatable, Sendable {
     case path(String)
-    case failure(String)
+    case failure(WireMessage)
 
   }
 
@@ -1394,11 +1563,20 @@ nonisolated struct WireOfTask: Sendable {
 
   var task: UInt64 = 0
 
-  var cause: String = String()
+  var cause: WireMessage {
+    get {_cause ?? WireMessage()}
+    set {_cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {self._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {self._cause = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _cause: WireMessage? = nil
 }
 
 nonisolated struct WireStopped: Sendable {
@@ -1408,11 +1586,20 @@ nonisolated struct WireStopped: Sendable {
 
   var reason: String = String()
 
-  var cause: String = String()
+  var cause: WireMessage {
+    get {_cause ?? WireMessage()}
+    set {_cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {self._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {self._cause = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _cause: WireMessage? = nil
 }
 
 nonisolated struct WireObserved: Sendable {
@@ -1570,8 +1757,8 @@ nonisolated struct WireSavedStateRemoved: Sendable {
 
   var epoch: UInt64 = 0
 
-  var failure: String {
-    get {_failure ?? String()}
+  var failure: WireMessage {
+    get {_failure ?? WireMessage()}
     set {_failure = newValue}
   }
   /// Returns true if `failure` has been explicitly set.
@@ -1583,7 +1770,7 @@ nonisolated struct WireSavedStateRemoved: Sendable {
 
   init() {}
 
-  fileprivate var _failure: String? = nil
+  fileprivate var _failure: WireMessage? = nil
 }
 
 nonisolated struct WireMigrateMachine: Sendable {
@@ -1641,10 +1828,10 @@ nonisolated struct WireMigrationReported: Sendable {
     set {word = .received(newValue)}
   }
 
-  var failed: String {
+  var failed: WireMessage {
     get {
       if case .failed(let v)? = word {return v}
-      return String()
+      return WireMessage()
     }
     set {word = .failed(newValue)}
   }
@@ -1653,7 +1840,7 @@ nonisolated struct WireMigrationReported: Sendable {
 
   nonisolated enum OneOf_Word: Equatable, Sendable {
     case received(Bool)
-    case failed(String)
+    case failed(WireMessage)
 
   }
 
@@ -3004,10 +3191,10 @@ nonisolated struct WireStorageReported: Sendable {
     set {result = .done(newValue)}
   }
 
-  var failed: String {
+  var failed: WireMessage {
     get {
       if case .failed(let v)? = result {return v}
-      return String()
+      return WireMessage()
     }
     set {result = .failed(newValue)}
   }
@@ -3024,7 +3211,7 @@ nonisolated struct WireStorageReported: Sendable {
 
   nonisolated enum OneOf_Result: Equatable, Sendable {
     case done(WireStorageFindings)
-    case failed(String)
+    case failed(WireMessage)
     case cancelled(Bool)
 
   }
@@ -4747,11 +4934,20 @@ nonisolated struct WireRefusal: Sendable {
 
   var type: String = String()
 
-  var message: String = String()
+  var message: WireMessage {
+    get {_message ?? WireMessage()}
+    set {_message = newValue}
+  }
+  /// Returns true if `message` has been explicitly set.
+  var hasMessage: Bool {self._message != nil}
+  /// Clears the value of `message`. Subsequent reads from it will return its default value.
+  mutating func clearMessage() {self._message = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _message: WireMessage? = nil
 }
 
 nonisolated struct WireEndedPlacement: Sendable {
@@ -4889,8 +5085,8 @@ nonisolated struct WireServerState: @unchecked Sendable {
   }
 
   /// The reason why the agent cannot open the next session.
-  var blockedReason: String {
-    get {_storage._blockedReason ?? String()}
+  var blockedReason: WireMessage {
+    get {_storage._blockedReason ?? WireMessage()}
     set {_uniqueStorage()._blockedReason = newValue}
   }
   /// Returns true if `blockedReason` has been explicitly set.
@@ -5330,11 +5526,20 @@ nonisolated struct WireFailedStart: Sendable {
 
   var server: UInt64 = 0
 
-  var cause: String = String()
+  var cause: WireMessage {
+    get {_cause ?? WireMessage()}
+    set {_cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {self._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {self._cause = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _cause: WireMessage? = nil
 }
 
 /// A virtual machine with this message should run, but has not run since its server was off.
@@ -5380,10 +5585,14 @@ nonisolated struct WireMachineState: @unchecked Sendable {
   /// Clears the value of `phase`. Subsequent reads from it will return its default value.
   mutating func clearPhase() {_uniqueStorage()._phase = nil}
 
-  var cause: String {
-    get {_storage._cause}
+  var cause: WireMessage {
+    get {_storage._cause ?? WireMessage()}
     set {_uniqueStorage()._cause = newValue}
   }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {_storage._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {_uniqueStorage()._cause = nil}
 
   var epoch: UInt64 {
     get {_storage._epoch}
@@ -5482,7 +5691,14 @@ nonisolated struct WireTokenState: Sendable {
 
   var expiresAtMilliseconds: Int64 = 0
 
-  var createdBy: String = String()
+  var createdBy: WirePrincipal {
+    get {_createdBy ?? WirePrincipal()}
+    set {_createdBy = newValue}
+  }
+  /// Returns true if `createdBy` has been explicitly set.
+  var hasCreatedBy: Bool {self._createdBy != nil}
+  /// Clears the value of `createdBy`. Subsequent reads from it will return its default value.
+  mutating func clearCreatedBy() {self._createdBy = nil}
 
   var isRevoked: Bool = false
 
@@ -5495,6 +5711,7 @@ nonisolated struct WireTokenState: Sendable {
   init() {}
 
   fileprivate var _token: WireCreateToken? = nil
+  fileprivate var _createdBy: WirePrincipal? = nil
 }
 
 /// A rule without `changed_at` has never changed.
@@ -5696,75 +5913,113 @@ nonisolated struct WireGroupState: Sendable {
   fileprivate var _quota: WireQuota? = nil
 }
 
-nonisolated struct WireTaskState: Sendable {
+nonisolated struct WireTaskState: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var id: UInt64 = 0
+  var id: UInt64 {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
-  var kind: String = String()
+  var kind: String {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
 
-  var machine: UInt64 = 0
+  var machine: UInt64 {
+    get {_storage._machine}
+    set {_uniqueStorage()._machine = newValue}
+  }
 
   /// The name of the object.
-  var machineName: String = String()
+  var machineName: String {
+    get {_storage._machineName}
+    set {_uniqueStorage()._machineName = newValue}
+  }
 
-  var principal: String = String()
+  var principal: WirePrincipal {
+    get {_storage._principal ?? WirePrincipal()}
+    set {_uniqueStorage()._principal = newValue}
+  }
+  /// Returns true if `principal` has been explicitly set.
+  var hasPrincipal: Bool {_storage._principal != nil}
+  /// Clears the value of `principal`. Subsequent reads from it will return its default value.
+  mutating func clearPrincipal() {_uniqueStorage()._principal = nil}
 
-  var startedAtMilliseconds: Int64 = 0
+  var startedAtMilliseconds: Int64 {
+    get {_storage._startedAtMilliseconds}
+    set {_uniqueStorage()._startedAtMilliseconds = newValue}
+  }
 
   var endedAtMilliseconds: Int64 {
-    get {_endedAtMilliseconds ?? 0}
-    set {_endedAtMilliseconds = newValue}
+    get {_storage._endedAtMilliseconds ?? 0}
+    set {_uniqueStorage()._endedAtMilliseconds = newValue}
   }
   /// Returns true if `endedAtMilliseconds` has been explicitly set.
-  var hasEndedAtMilliseconds: Bool {self._endedAtMilliseconds != nil}
+  var hasEndedAtMilliseconds: Bool {_storage._endedAtMilliseconds != nil}
   /// Clears the value of `endedAtMilliseconds`. Subsequent reads from it will return its default value.
-  mutating func clearEndedAtMilliseconds() {self._endedAtMilliseconds = nil}
+  mutating func clearEndedAtMilliseconds() {_uniqueStorage()._endedAtMilliseconds = nil}
 
-  var state: String = String()
+  var state: String {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
 
-  var cause: String = String()
+  var cause: WireMessage {
+    get {_storage._cause ?? WireMessage()}
+    set {_uniqueStorage()._cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {_storage._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {_uniqueStorage()._cause = nil}
 
-  var changedAt: UInt64 = 0
+  var changedAt: UInt64 {
+    get {_storage._changedAt}
+    set {_uniqueStorage()._changedAt = newValue}
+  }
 
   /// The object, if it is no virtual machine.
-  var subject: WireTaskState.OneOf_Subject? = nil
+  var subject: OneOf_Subject? {
+    get {return _storage._subject}
+    set {_uniqueStorage()._subject = newValue}
+  }
 
   var repository: UInt64 {
     get {
-      if case .repository(let v)? = subject {return v}
+      if case .repository(let v)? = _storage._subject {return v}
       return 0
     }
-    set {subject = .repository(newValue)}
+    set {_uniqueStorage()._subject = .repository(newValue)}
   }
 
   var volume: UInt64 {
     get {
-      if case .volume(let v)? = subject {return v}
+      if case .volume(let v)? = _storage._subject {return v}
       return 0
     }
-    set {subject = .volume(newValue)}
+    set {_uniqueStorage()._subject = .volume(newValue)}
   }
 
   var template: UInt64 {
     get {
-      if case .template(let v)? = subject {return v}
+      if case .template(let v)? = _storage._subject {return v}
       return 0
     }
-    set {subject = .template(newValue)}
+    set {_uniqueStorage()._subject = .template(newValue)}
   }
 
   /// The owners of the object when the task began.
   var owners: WireOwners {
-    get {_owners ?? WireOwners()}
-    set {_owners = newValue}
+    get {_storage._owners ?? WireOwners()}
+    set {_uniqueStorage()._owners = newValue}
   }
   /// Returns true if `owners` has been explicitly set.
-  var hasOwners: Bool {self._owners != nil}
+  var hasOwners: Bool {_storage._owners != nil}
   /// Clears the value of `owners`. Subsequent reads from it will return its default value.
-  mutating func clearOwners() {self._owners = nil}
+  mutating func clearOwners() {_uniqueStorage()._owners = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -5778,8 +6033,7 @@ nonisolated struct WireTaskState: Sendable {
 
   init() {}
 
-  fileprivate var _endedAtMilliseconds: Int64? = nil
-  fileprivate var _owners: WireOwners? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireOwners: Sendable {
@@ -5824,7 +6078,14 @@ nonisolated struct WireEventState: Sendable {
 
   var timeMilliseconds: Int64 = 0
 
-  var principal: String = String()
+  var principal: WirePrincipal {
+    get {_principal ?? WirePrincipal()}
+    set {_principal = newValue}
+  }
+  /// Returns true if `principal` has been explicitly set.
+  var hasPrincipal: Bool {self._principal != nil}
+  /// Clears the value of `principal`. Subsequent reads from it will return its default value.
+  mutating func clearPrincipal() {self._principal = nil}
 
   var reason: String = String()
 
@@ -5834,7 +6095,14 @@ nonisolated struct WireEventState: Sendable {
 
   var kind: String = String()
 
-  var text: String = String()
+  var message: WireMessage {
+    get {_message ?? WireMessage()}
+    set {_message = newValue}
+  }
+  /// Returns true if `message` has been explicitly set.
+  var hasMessage: Bool {self._message != nil}
+  /// Clears the value of `message`. Subsequent reads from it will return its default value.
+  mutating func clearMessage() {self._message = nil}
 
   var machine: WireEventMachine {
     get {_machine ?? WireEventMachine()}
@@ -5849,6 +6117,8 @@ nonisolated struct WireEventState: Sendable {
 
   init() {}
 
+  fileprivate var _principal: WirePrincipal? = nil
+  fileprivate var _message: WireMessage? = nil
   fileprivate var _machine: WireEventMachine? = nil
 }
 
@@ -5930,7 +6200,14 @@ nonisolated struct WireKeyState: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var principal: String = String()
+  var principal: WirePrincipal {
+    get {_principal ?? WirePrincipal()}
+    set {_principal = newValue}
+  }
+  /// Returns true if `principal` has been explicitly set.
+  var hasPrincipal: Bool {self._principal != nil}
+  /// Clears the value of `principal`. Subsequent reads from it will return its default value.
+  mutating func clearPrincipal() {self._principal = nil}
 
   var key: WireUuid {
     get {_key ?? WireUuid()}
@@ -5958,6 +6235,7 @@ nonisolated struct WireKeyState: Sendable {
 
   init() {}
 
+  fileprivate var _principal: WirePrincipal? = nil
   fileprivate var _key: WireUuid? = nil
   fileprivate var _outcome: WireOutcome? = nil
 }
@@ -6108,10 +6386,10 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
   }
 
   /// The cause.
-  var failed: String {
+  var failed: WireMessage {
     get {
       if case .failed(let v)? = _storage._state {return v}
-      return String()
+      return WireMessage()
     }
     set {_uniqueStorage()._state = .failed(newValue)}
   }
@@ -6197,7 +6475,7 @@ nonisolated struct WireVolumeState: @unchecked Sendable {
     case resizing(UInt64)
     case deleting(UInt64)
     /// The cause.
-    case failed(String)
+    case failed(WireMessage)
 
   }
 
@@ -6410,8 +6688,8 @@ nonisolated struct WireStorageJobState: Sendable {
   /// Clears the value of `onlyServer`. Subsequent reads from it will return its default value.
   mutating func clearOnlyServer() {self._onlyServer = nil}
 
-  var failure: String {
-    get {_failure ?? String()}
+  var failure: WireMessage {
+    get {_failure ?? WireMessage()}
     set {_failure = newValue}
   }
   /// Returns true if `failure` has been explicitly set.
@@ -6427,7 +6705,7 @@ nonisolated struct WireStorageJobState: Sendable {
 
   fileprivate var _server: UInt64? = nil
   fileprivate var _onlyServer: UInt64? = nil
-  fileprivate var _failure: String? = nil
+  fileprivate var _failure: WireMessage? = nil
 }
 
 nonisolated struct WireStorageState: Sendable {
@@ -8236,29 +8514,33 @@ nonisolated extension WireSessionBlocked: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.blockedReason) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._blockedReason) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.server != 0 {
       try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
     }
     if self.session != 0 {
       try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
     }
-    if !self.blockedReason.isEmpty {
-      try visitor.visitSingularStringField(value: self.blockedReason, fieldNumber: 3)
-    }
+    try { if let v = self._blockedReason {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireSessionBlocked, rhs: WireSessionBlocked) -> Bool {
     if lhs.server != rhs.server {return false}
     if lhs.session != rhs.session {return false}
-    if lhs.blockedReason != rhs.blockedReason {return false}
+    if lhs._blockedReason != rhs._blockedReason {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8482,7 +8764,7 @@ nonisolated extension WireHostSettings: SwiftProtobuf.Message, SwiftProtobuf._Me
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeRepeatedStringField(value: &self.settings) }()
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.settings) }()
       default: break
       }
     }
@@ -8490,13 +8772,253 @@ nonisolated extension WireHostSettings: SwiftProtobuf.Message, SwiftProtobuf._Me
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
     if !self.settings.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.settings, fieldNumber: 1)
+      try visitor.visitRepeatedMessageField(value: self.settings, fieldNumber: 1)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireHostSettings, rhs: WireHostSettings) -> Bool {
     if lhs.settings != rhs.settings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireHostSetting: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".HostSetting"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}disk\0\u{1}interface\0\u{1}more\0\u{1}parameters\0\u{1}display\0\u{3}invalid_configuration\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.setting != nil {try decoder.handleConflictingOneOf()}
+          self.setting = .key(v)
+        }
+      }()
+      case 2: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.setting != nil {try decoder.handleConflictingOneOf()}
+          self.setting = .disk(v)
+        }
+      }()
+      case 3: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.setting != nil {try decoder.handleConflictingOneOf()}
+          self.setting = .interface(v)
+        }
+      }()
+      case 4: try {
+        var v: UInt32?
+        try decoder.decodeSingularUInt32Field(value: &v)
+        if let v = v {
+          if self.setting != nil {try decoder.handleConflictingOneOf()}
+          self.setting = .more(v)
+        }
+      }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.parameters) }()
+      case 6: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.setting != nil {try decoder.handleConflictingOneOf()}
+          self.setting = .display(v)
+        }
+      }()
+      case 7: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.setting != nil {try decoder.handleConflictingOneOf()}
+          self.setting = .invalidConfiguration(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.setting {
+    case .key?: try {
+      guard case .key(let v)? = self.setting else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    }()
+    case .disk?: try {
+      guard case .disk(let v)? = self.setting else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    }()
+    case .interface?: try {
+      guard case .interface(let v)? = self.setting else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    }()
+    case .more?: try {
+      guard case .more(let v)? = self.setting else { preconditionFailure() }
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 4)
+    }()
+    default: break
+    }
+    if !self.parameters.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.parameters, fieldNumber: 5)
+    }
+    switch self.setting {
+    case .display?: try {
+      guard case .display(let v)? = self.setting else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    }()
+    case .invalidConfiguration?: try {
+      guard case .invalidConfiguration(let v)? = self.setting else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+    }()
+    default: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireHostSetting, rhs: WireHostSetting) -> Bool {
+    if lhs.setting != rhs.setting {return false}
+    if lhs.parameters != rhs.parameters {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Message"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}code\0\u{1}text\0\u{1}number\0\u{1}flag\0\u{1}mebibytes\0\u{3}kilobits_per_second\0\u{1}list\0\u{1}parts\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.value != nil {try decoder.handleConflictingOneOf()}
+          self.value = .code(v)
+        }
+      }()
+      case 3: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.value != nil {try decoder.handleConflictingOneOf()}
+          self.value = .text(v)
+        }
+      }()
+      case 4: try {
+        var v: Int64?
+        try decoder.decodeSingularSInt64Field(value: &v)
+        if let v = v {
+          if self.value != nil {try decoder.handleConflictingOneOf()}
+          self.value = .number(v)
+        }
+      }()
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.value != nil {try decoder.handleConflictingOneOf()}
+          self.value = .flag(v)
+        }
+      }()
+      case 6: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.value != nil {try decoder.handleConflictingOneOf()}
+          self.value = .mebibytes(v)
+        }
+      }()
+      case 7: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.value != nil {try decoder.handleConflictingOneOf()}
+          self.value = .kilobitsPerSecond(v)
+        }
+      }()
+      case 8: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.value != nil {try decoder.handleConflictingOneOf()}
+          self.value = .list(v)
+        }
+      }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.parts) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    switch self.value {
+    case .code?: try {
+      guard case .code(let v)? = self.value else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    }()
+    case .text?: try {
+      guard case .text(let v)? = self.value else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    }()
+    case .number?: try {
+      guard case .number(let v)? = self.value else { preconditionFailure() }
+      try visitor.visitSingularSInt64Field(value: v, fieldNumber: 4)
+    }()
+    case .flag?: try {
+      guard case .flag(let v)? = self.value else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case .mebibytes?: try {
+      guard case .mebibytes(let v)? = self.value else { preconditionFailure() }
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    }()
+    case .kilobitsPerSecond?: try {
+      guard case .kilobitsPerSecond(let v)? = self.value else { preconditionFailure() }
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
+    }()
+    case .list?: try {
+      guard case .list(let v)? = self.value else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 8)
+    }()
+    case nil: break
+    }
+    if !self.parts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.parts, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireMessage, rhs: WireMessage) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.value != rhs.value {return false}
+    if lhs.parts != rhs.parts {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8994,10 +9516,15 @@ nonisolated extension WireDump: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         }
       }()
       case 2: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
+        var v: WireMessage?
+        var hadOneofValue = false
+        if let current = self.dump {
+          hadOneofValue = true
+          if case .failure(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
-          if self.dump != nil {try decoder.handleConflictingOneOf()}
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
           self.dump = .failure(v)
         }
       }()
@@ -9018,7 +9545,7 @@ nonisolated extension WireDump: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     }()
     case .failure?: try {
       guard case .failure(let v)? = self.dump else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     }()
     case nil: break
     }
@@ -9087,25 +9614,29 @@ nonisolated extension WireOfTask: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.task != 0 {
       try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
     }
-    if !self.cause.isEmpty {
-      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 2)
-    }
+    try { if let v = self._cause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireOfTask, rhs: WireOfTask) -> Bool {
     if lhs.task != rhs.task {return false}
-    if lhs.cause != rhs.cause {return false}
+    if lhs._cause != rhs._cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9122,25 +9653,29 @@ nonisolated extension WireStopped: SwiftProtobuf.Message, SwiftProtobuf._Message
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.reason) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.reason.isEmpty {
       try visitor.visitSingularStringField(value: self.reason, fieldNumber: 1)
     }
-    if !self.cause.isEmpty {
-      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 2)
-    }
+    try { if let v = self._cause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireStopped, rhs: WireStopped) -> Bool {
     if lhs.reason != rhs.reason {return false}
-    if lhs.cause != rhs.cause {return false}
+    if lhs._cause != rhs._cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9402,7 +9937,7 @@ nonisolated extension WireSavedStateRemoved: SwiftProtobuf.Message, SwiftProtobu
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self._failure) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
       default: break
       }
     }
@@ -9426,7 +9961,7 @@ nonisolated extension WireSavedStateRemoved: SwiftProtobuf.Message, SwiftProtobu
       try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 4)
     }
     try { if let v = self._failure {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9504,10 +10039,15 @@ nonisolated extension WireMigrationReported: SwiftProtobuf.Message, SwiftProtobu
         }
       }()
       case 6: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
+        var v: WireMessage?
+        var hadOneofValue = false
+        if let current = self.word {
+          hadOneofValue = true
+          if case .failed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
-          if self.word != nil {try decoder.handleConflictingOneOf()}
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
           self.word = .failed(v)
         }
       }()
@@ -9540,7 +10080,7 @@ nonisolated extension WireMigrationReported: SwiftProtobuf.Message, SwiftProtobu
     }()
     case .failed?: try {
       guard case .failed(let v)? = self.word else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     }()
     case nil: break
     }
@@ -11892,10 +12432,15 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
         }
       }()
       case 6: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
+        var v: WireMessage?
+        var hadOneofValue = false
+        if let current = self.result {
+          hadOneofValue = true
+          if case .failed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
-          if self.result != nil {try decoder.handleConflictingOneOf()}
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
           self.result = .failed(v)
         }
       }()
@@ -11936,7 +12481,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
     }()
     case .failed?: try {
       guard case .failed(let v)? = self.result else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     }()
     case .cancelled?: try {
       guard case .cancelled(let v)? = self.result else { preconditionFailure() }
@@ -15199,25 +15744,29 @@ nonisolated extension WireRefusal: SwiftProtobuf.Message, SwiftProtobuf._Message
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.type) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.message) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._message) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.type.isEmpty {
       try visitor.visitSingularStringField(value: self.type, fieldNumber: 1)
     }
-    if !self.message.isEmpty {
-      try visitor.visitSingularStringField(value: self.message, fieldNumber: 2)
-    }
+    try { if let v = self._message {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireRefusal, rhs: WireRefusal) -> Bool {
     if lhs.type != rhs.type {return false}
-    if lhs.message != rhs.message {return false}
+    if lhs._message != rhs._message {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -15317,7 +15866,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _joinedAtMilliseconds: Int64 = 0
     var _changedAt: UInt64 = 0
     var _unmanagedDomains: [WireUnmanagedDomain] = []
-    var _blockedReason: String? = nil
+    var _blockedReason: WireMessage? = nil
     var _death: WireDeath? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -15379,7 +15928,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._joinedAtMilliseconds) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
         case 30: try { try decoder.decodeRepeatedMessageField(value: &_storage._unmanagedDomains) }()
-        case 141: try { try decoder.decodeSingularStringField(value: &_storage._blockedReason) }()
+        case 141: try { try decoder.decodeSingularMessageField(value: &_storage._blockedReason) }()
         case 142: try { try decoder.decodeSingularMessageField(value: &_storage._death) }()
         default: break
         }
@@ -15439,7 +15988,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         try visitor.visitRepeatedMessageField(value: _storage._unmanagedDomains, fieldNumber: 30)
       }
       try { if let v = _storage._blockedReason {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 141)
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 141)
       } }()
       try { if let v = _storage._death {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 142)
@@ -16178,25 +16727,29 @@ nonisolated extension WireFailedStart: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.server != 0 {
       try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
     }
-    if !self.cause.isEmpty {
-      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 2)
-    }
+    try { if let v = self._cause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireFailedStart, rhs: WireFailedStart) -> Bool {
     if lhs.server != rhs.server {return false}
-    if lhs.cause != rhs.cause {return false}
+    if lhs._cause != rhs._cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -16245,7 +16798,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _id: UInt64 = 0
     var _definition: WireCreateMachine? = nil
     var _phase: WireMachinePhase? = nil
-    var _cause: String = String()
+    var _cause: WireMessage? = nil
     var _epoch: UInt64 = 0
     var _lastServer: UInt64? = nil
     var _leftovers: [WireLeftover] = []
@@ -16303,7 +16856,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._id) }()
         case 2: try { try decoder.decodeSingularMessageField(value: &_storage._definition) }()
         case 3: try { try decoder.decodeSingularMessageField(value: &_storage._phase) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._cause) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
         case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._epoch) }()
         case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastServer) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._leftovers) }()
@@ -16336,9 +16889,9 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._phase {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
       } }()
-      if !_storage._cause.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._cause, fieldNumber: 4)
-      }
+      try { if let v = _storage._cause {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
       if _storage._epoch != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._epoch, fieldNumber: 5)
       }
@@ -16418,7 +16971,7 @@ nonisolated extension WireTokenState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._token) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.expiresAtMilliseconds) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.createdBy) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._createdBy) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isRevoked) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.usedBy) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
@@ -16441,9 +16994,9 @@ nonisolated extension WireTokenState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.expiresAtMilliseconds != 0 {
       try visitor.visitSingularInt64Field(value: self.expiresAtMilliseconds, fieldNumber: 3)
     }
-    if !self.createdBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.createdBy, fieldNumber: 4)
-    }
+    try { if let v = self._createdBy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     if self.isRevoked != false {
       try visitor.visitSingularBoolField(value: self.isRevoked, fieldNumber: 5)
     }
@@ -16460,7 +17013,7 @@ nonisolated extension WireTokenState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.id != rhs.id {return false}
     if lhs._token != rhs._token {return false}
     if lhs.expiresAtMilliseconds != rhs.expiresAtMilliseconds {return false}
-    if lhs.createdBy != rhs.createdBy {return false}
+    if lhs._createdBy != rhs._createdBy {return false}
     if lhs.isRevoked != rhs.isRevoked {return false}
     if lhs.usedBy != rhs.usedBy {return false}
     if lhs.server != rhs.server {return false}
@@ -16847,121 +17400,179 @@ nonisolated extension WireTaskState: SwiftProtobuf.Message, SwiftProtobuf._Messa
   static let protoMessageName: String = _protobuf_package + ".TaskState"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}machine\0\u{3}machine_name\0\u{1}principal\0\u{3}started_at_milliseconds\0\u{3}ended_at_milliseconds\0\u{1}state\0\u{1}cause\0\u{3}changed_at\0\u{2}2repository\0\u{1}volume\0\u{1}template\0\u{1}owners\0")
 
+  fileprivate class _StorageClass {
+    var _id: UInt64 = 0
+    var _kind: String = String()
+    var _machine: UInt64 = 0
+    var _machineName: String = String()
+    var _principal: WirePrincipal? = nil
+    var _startedAtMilliseconds: Int64 = 0
+    var _endedAtMilliseconds: Int64? = nil
+    var _state: String = String()
+    var _cause: WireMessage? = nil
+    var _changedAt: UInt64 = 0
+    var _subject: WireTaskState.OneOf_Subject?
+    var _owners: WireOwners? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _kind = source._kind
+      _machine = source._machine
+      _machineName = source._machineName
+      _principal = source._principal
+      _startedAtMilliseconds = source._startedAtMilliseconds
+      _endedAtMilliseconds = source._endedAtMilliseconds
+      _state = source._state
+      _cause = source._cause
+      _changedAt = source._changedAt
+      _subject = source._subject
+      _owners = source._owners
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.kind) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.machineName) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.principal) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.startedAtMilliseconds) }()
-      case 7: try { try decoder.decodeSingularInt64Field(value: &self._endedAtMilliseconds) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.state) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.cause) }()
-      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.changedAt) }()
-      case 60: try {
-        var v: UInt64?
-        try decoder.decodeSingularUInt64Field(value: &v)
-        if let v = v {
-          if self.subject != nil {try decoder.handleConflictingOneOf()}
-          self.subject = .repository(v)
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._kind) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._machine) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._machineName) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._principal) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._startedAtMilliseconds) }()
+        case 7: try { try decoder.decodeSingularInt64Field(value: &_storage._endedAtMilliseconds) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._state) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
+        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
+        case 60: try {
+          var v: UInt64?
+          try decoder.decodeSingularUInt64Field(value: &v)
+          if let v = v {
+            if _storage._subject != nil {try decoder.handleConflictingOneOf()}
+            _storage._subject = .repository(v)
+          }
+        }()
+        case 61: try {
+          var v: UInt64?
+          try decoder.decodeSingularUInt64Field(value: &v)
+          if let v = v {
+            if _storage._subject != nil {try decoder.handleConflictingOneOf()}
+            _storage._subject = .volume(v)
+          }
+        }()
+        case 62: try {
+          var v: UInt64?
+          try decoder.decodeSingularUInt64Field(value: &v)
+          if let v = v {
+            if _storage._subject != nil {try decoder.handleConflictingOneOf()}
+            _storage._subject = .template(v)
+          }
+        }()
+        case 63: try { try decoder.decodeSingularMessageField(value: &_storage._owners) }()
+        default: break
         }
-      }()
-      case 61: try {
-        var v: UInt64?
-        try decoder.decodeSingularUInt64Field(value: &v)
-        if let v = v {
-          if self.subject != nil {try decoder.handleConflictingOneOf()}
-          self.subject = .volume(v)
-        }
-      }()
-      case 62: try {
-        var v: UInt64?
-        try decoder.decodeSingularUInt64Field(value: &v)
-        if let v = v {
-          if self.subject != nil {try decoder.handleConflictingOneOf()}
-          self.subject = .template(v)
-        }
-      }()
-      case 63: try { try decoder.decodeSingularMessageField(value: &self._owners) }()
-      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.id != 0 {
-      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._id != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._id, fieldNumber: 1)
+      }
+      if !_storage._kind.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._kind, fieldNumber: 2)
+      }
+      if _storage._machine != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._machine, fieldNumber: 3)
+      }
+      if !_storage._machineName.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._machineName, fieldNumber: 4)
+      }
+      try { if let v = _storage._principal {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if _storage._startedAtMilliseconds != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._startedAtMilliseconds, fieldNumber: 6)
+      }
+      try { if let v = _storage._endedAtMilliseconds {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
+      } }()
+      if !_storage._state.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._state, fieldNumber: 8)
+      }
+      try { if let v = _storage._cause {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if _storage._changedAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._changedAt, fieldNumber: 10)
+      }
+      switch _storage._subject {
+      case .repository?: try {
+        guard case .repository(let v)? = _storage._subject else { preconditionFailure() }
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 60)
+      }()
+      case .volume?: try {
+        guard case .volume(let v)? = _storage._subject else { preconditionFailure() }
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 61)
+      }()
+      case .template?: try {
+        guard case .template(let v)? = _storage._subject else { preconditionFailure() }
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 62)
+      }()
+      case nil: break
+      }
+      try { if let v = _storage._owners {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 63)
+      } }()
     }
-    if !self.kind.isEmpty {
-      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 2)
-    }
-    if self.machine != 0 {
-      try visitor.visitSingularUInt64Field(value: self.machine, fieldNumber: 3)
-    }
-    if !self.machineName.isEmpty {
-      try visitor.visitSingularStringField(value: self.machineName, fieldNumber: 4)
-    }
-    if !self.principal.isEmpty {
-      try visitor.visitSingularStringField(value: self.principal, fieldNumber: 5)
-    }
-    if self.startedAtMilliseconds != 0 {
-      try visitor.visitSingularInt64Field(value: self.startedAtMilliseconds, fieldNumber: 6)
-    }
-    try { if let v = self._endedAtMilliseconds {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
-    } }()
-    if !self.state.isEmpty {
-      try visitor.visitSingularStringField(value: self.state, fieldNumber: 8)
-    }
-    if !self.cause.isEmpty {
-      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 9)
-    }
-    if self.changedAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.changedAt, fieldNumber: 10)
-    }
-    switch self.subject {
-    case .repository?: try {
-      guard case .repository(let v)? = self.subject else { preconditionFailure() }
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 60)
-    }()
-    case .volume?: try {
-      guard case .volume(let v)? = self.subject else { preconditionFailure() }
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 61)
-    }()
-    case .template?: try {
-      guard case .template(let v)? = self.subject else { preconditionFailure() }
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 62)
-    }()
-    case nil: break
-    }
-    try { if let v = self._owners {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 63)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireTaskState, rhs: WireTaskState) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs.kind != rhs.kind {return false}
-    if lhs.machine != rhs.machine {return false}
-    if lhs.machineName != rhs.machineName {return false}
-    if lhs.principal != rhs.principal {return false}
-    if lhs.startedAtMilliseconds != rhs.startedAtMilliseconds {return false}
-    if lhs._endedAtMilliseconds != rhs._endedAtMilliseconds {return false}
-    if lhs.state != rhs.state {return false}
-    if lhs.cause != rhs.cause {return false}
-    if lhs.changedAt != rhs.changedAt {return false}
-    if lhs.subject != rhs.subject {return false}
-    if lhs._owners != rhs._owners {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._machine != rhs_storage._machine {return false}
+        if _storage._machineName != rhs_storage._machineName {return false}
+        if _storage._principal != rhs_storage._principal {return false}
+        if _storage._startedAtMilliseconds != rhs_storage._startedAtMilliseconds {return false}
+        if _storage._endedAtMilliseconds != rhs_storage._endedAtMilliseconds {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._cause != rhs_storage._cause {return false}
+        if _storage._changedAt != rhs_storage._changedAt {return false}
+        if _storage._subject != rhs_storage._subject {return false}
+        if _storage._owners != rhs_storage._owners {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -17008,7 +17619,7 @@ nonisolated extension WireOwners: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireEventState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".EventState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{1}ordinal\0\u{3}time_milliseconds\0\u{1}principal\0\u{1}reason\0\u{3}object_kind\0\u{1}object\0\u{1}kind\0\u{1}text\0\u{1}machine\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{1}ordinal\0\u{3}time_milliseconds\0\u{1}principal\0\u{1}reason\0\u{3}object_kind\0\u{1}object\0\u{1}kind\0\u{1}message\0\u{1}machine\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17019,12 +17630,12 @@ nonisolated extension WireEventState: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.index) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self.ordinal) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.timeMilliseconds) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.principal) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._principal) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.objectKind) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.object) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.kind) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._message) }()
       case 10: try { try decoder.decodeSingularMessageField(value: &self._machine) }()
       default: break
       }
@@ -17045,9 +17656,9 @@ nonisolated extension WireEventState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.timeMilliseconds != 0 {
       try visitor.visitSingularInt64Field(value: self.timeMilliseconds, fieldNumber: 3)
     }
-    if !self.principal.isEmpty {
-      try visitor.visitSingularStringField(value: self.principal, fieldNumber: 4)
-    }
+    try { if let v = self._principal {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     if !self.reason.isEmpty {
       try visitor.visitSingularStringField(value: self.reason, fieldNumber: 5)
     }
@@ -17060,9 +17671,9 @@ nonisolated extension WireEventState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.kind.isEmpty {
       try visitor.visitSingularStringField(value: self.kind, fieldNumber: 8)
     }
-    if !self.text.isEmpty {
-      try visitor.visitSingularStringField(value: self.text, fieldNumber: 9)
-    }
+    try { if let v = self._message {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try { if let v = self._machine {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     } }()
@@ -17073,12 +17684,12 @@ nonisolated extension WireEventState: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.index != rhs.index {return false}
     if lhs.ordinal != rhs.ordinal {return false}
     if lhs.timeMilliseconds != rhs.timeMilliseconds {return false}
-    if lhs.principal != rhs.principal {return false}
+    if lhs._principal != rhs._principal {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs.objectKind != rhs.objectKind {return false}
     if lhs.object != rhs.object {return false}
     if lhs.kind != rhs.kind {return false}
-    if lhs.text != rhs.text {return false}
+    if lhs._message != rhs._message {return false}
     if lhs._machine != rhs._machine {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -17218,7 +17829,7 @@ nonisolated extension WireKeyState: SwiftProtobuf.Message, SwiftProtobuf._Messag
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.principal) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._principal) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._key) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.request) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._outcome) }()
@@ -17233,9 +17844,9 @@ nonisolated extension WireKeyState: SwiftProtobuf.Message, SwiftProtobuf._Messag
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.principal.isEmpty {
-      try visitor.visitSingularStringField(value: self.principal, fieldNumber: 1)
-    }
+    try { if let v = self._principal {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
     try { if let v = self._key {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
@@ -17252,7 +17863,7 @@ nonisolated extension WireKeyState: SwiftProtobuf.Message, SwiftProtobuf._Messag
   }
 
   static func ==(lhs: WireKeyState, rhs: WireKeyState) -> Bool {
-    if lhs.principal != rhs.principal {return false}
+    if lhs._principal != rhs._principal {return false}
     if lhs._key != rhs._key {return false}
     if lhs.request != rhs.request {return false}
     if lhs._outcome != rhs._outcome {return false}
@@ -17511,10 +18122,15 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
           }
         }()
         case 11: try {
-          var v: String?
-          try decoder.decodeSingularStringField(value: &v)
+          var v: WireMessage?
+          var hadOneofValue = false
+          if let current = _storage._state {
+            hadOneofValue = true
+            if case .failed(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
           if let v = v {
-            if _storage._state != nil {try decoder.handleConflictingOneOf()}
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
             _storage._state = .failed(v)
           }
         }()
@@ -17579,7 +18195,7 @@ nonisolated extension WireVolumeState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       }()
       case .failed?: try {
         guard case .failed(let v)? = _storage._state else { preconditionFailure() }
-        try visitor.visitSingularStringField(value: v, fieldNumber: 11)
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
       }()
       case nil: break
       }
@@ -17987,7 +18603,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.attempt) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isCancelled) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._onlyServer) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self._failure) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.isSnapshot) }()
       default: break
       }
@@ -18018,7 +18634,7 @@ nonisolated extension WireStorageJobState: SwiftProtobuf.Message, SwiftProtobuf.
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
     } }()
     try { if let v = self._failure {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
     if self.isSnapshot != false {
       try visitor.visitSingularBoolField(value: self.isSnapshot, fieldNumber: 8)

@@ -1,4 +1,4 @@
-import PoolModel
+package import PoolModel
 package import VMConfigFile
 
 extension XenDomainPlan {
@@ -7,22 +7,22 @@ extension XenDomainPlan {
     ///
     /// This looks at the finished plan, because different keys have the same effect.
     ///
-    /// - Returns: words for people, as in `DomainSettings.hostSettings`. A machine that cannot boot has them too, because
+    /// - Returns: settings as in `DomainSettings.hostSettings`. A machine that cannot boot has them too, because
     /// an administrator may add the missing disk without a look at the rest.
-    package static func rootReaders(of configuration: DomainConfiguration) -> [String] {
+    package static func rootReaders(of configuration: DomainConfiguration) -> [HostSetting] {
         do throws(XenRefusal) { return try XenDomainPlan(trying: configuration, mustBoot: false).rootReaders } catch {
-            return ["an invalid vm.cfg"]
+            return [.invalidConfiguration]
         }
     }
 
-    private var rootReaders: [String] {
+    private var rootReaders: [HostSetting] {
         // A restricted device model gets the medium of a drive as an open file. Other domains have no restricted one.
         let served = disks.filter { $0.isServedByDeviceModel || $0.backend == .tap || $0.backend == .qdisk && domainType != .hvm }
-        var found = served.map { "disk \($0.device) (access through a root process as with `w!` or `qdisk`)" }
-        if domainType == .hvm, !deviceModel.isRestricted, served.isEmpty { found.append("dm_restrict") }
-        if !displays.isEmpty { found.append("a display of a pv or pvh machine") }
+        var found = served.map { HostSetting.disk($0.device, parameters: ["root-process"]) }
+        if domainType == .hvm, !deviceModel.isRestricted, served.isEmpty { found.append(.key("dm_restrict")) }
+        if !displays.isEmpty { found.append(.display) }
         // pygrub itself is restricted. But the agent unpacks the kernel that pygrub has found on the guest's disk.
-        if boot.bootloader != nil { found.append("bootloader") }
+        if boot.bootloader != nil { found.append(.key("bootloader")) }
         return found
     }
 }

@@ -1,17 +1,19 @@
+package import PoolModel
+
 extension DomainSettings {
     /// The settings that can reach the server itself: its files, programs, devices or networks. Only an administrator may choose them.
     ///
     /// Everything that is not known to be harmless is in this list. The paths of disks are not in it, because the pool compares them with
-    /// its released storage. An element names a key, or a device with its parameters: `bootloader`, `disk xvda (script)`. The last
-    /// one may be a number of further settings.
-    package var hostSettings: [String] { hostSettings(addedTo: nil) }
+    /// its released storage.
+    package var hostSettings: [HostSetting] { hostSettings(addedTo: nil) }
 
     /// The same for a new text of a machine: only what differs from its former settings. An administrator has chosen the others before.
-    package func hostSettings(addedTo former: DomainSettings?) -> [String] {
+    package func hostSettings(addedTo former: DomainSettings?) -> [HostSetting] {
         let newDisks = Self.added(disks, to: former?.disks).compactMap { $0.element.hostAccess }
         let newInterfaces = Self.added(interfaces, to: former?.interfaces).compactMap { $0.element.hostAccess("\($0.offset)") }
         let further = Self.added(others, to: former?.others).map { $0.element }.filter { !HarmlessSetting.includes($0) }
-        return Self.limited(bootAccess(addedTo: former) + newDisks + newInterfaces + further.map { DisplayText.shortened($0.key) })
+        let keys = bootAccess(addedTo: former).map(HostSetting.key)
+        return Self.limited(keys + newDisks + newInterfaces + further.map { .key(DisplayText.shortened($0.key)) })
     }
 
     /// Returns the elements that are not in `former`. Of several equal elements, each one needs its own in `former`.
@@ -25,7 +27,7 @@ extension DomainSettings {
     }
 
     /// The same for one device: the disk with this virtual device, or the interface with this MAC address. `new` is one without.
-    package func hostSettings(ofDevice device: String) -> [String] {
+    package func hostSettings(ofDevice device: String) -> [HostSetting] {
         let disks = disks.filter { $0.virtualDevice == device }.compactMap(\.hostAccess)
         return disks + interfaces.filter { ($0.mac?.description ?? "new") == device }.compactMap { $0.hostAccess(device) }
     }
@@ -50,15 +52,15 @@ extension DomainSettings {
     /// The number of settings that a refusal lists.
     private static let mostListed = 24
 
-    private static func limited(_ settings: [String]) -> [String] {
+    private static func limited(_ settings: [HostSetting]) -> [HostSetting] {
         guard settings.count > mostListed else { return settings }
-        return settings.prefix(mostListed) + ["\(settings.count - mostListed) more"]
+        return settings.prefix(mostListed) + [.more(settings.count - mostListed)]
     }
 }
 
 extension DiskConfiguration {
     /// The disk with those of its parameters that can reach the server. Nil if there are none.
-    fileprivate var hostAccess: String? {
+    fileprivate var hostAccess: HostSetting? {
         var parameters: [String] = []
         if script != nil { parameters.append("script") }
         // An image of another format can name a second file, which QEMU then opens. A guest could write such a name into its own raw disk.
@@ -68,9 +70,9 @@ extension DiskConfiguration {
         if let specification, specification != "xen" { parameters.append("specification") }
         if !DiskSpecificationReader.looksLikeDevice(virtualDevice[...]) { parameters.append("vdev") }
         // QEMU reads further options after a comma, and Xen's scripts split a path at its blanks.
-        if !target.utf8.allSatisfy(Self.isPlain) { parameters.append("target with special characters") }
+        if !target.utf8.allSatisfy(Self.isPlain) { parameters.append("target") }
         parameters += others.prefix(4).map { DisplayText.shortened($0.key) }
-        return parameters.isEmpty ? nil : "disk \(virtualDevice) (\(parameters.joined(separator: ", ")))"
+        return parameters.isEmpty ? nil : .disk(virtualDevice, parameters: parameters)
     }
 
     private static func isPlain(_ byte: UInt8) -> Bool { TextScanner.isWordPart(byte) || "/.-+:@=~".utf8.contains(byte) }
@@ -81,7 +83,7 @@ extension InterfaceConfiguration {
     private static let models: Set<String> = ["e1000", "e1000e", "rtl8139", "ne2k_pci", "pcnet", "virtio-net", "virtio-net-pci", "vmxnet3"]
 
     /// The interface with those of its parameters that can reach the server. Nil if there are none.
-    fileprivate func hostAccess(_ name: String) -> String? {
+    fileprivate func hostAccess(_ name: String) -> HostSetting? {
         var parameters: [String] = []
         if let bridge, !Self.isName(bridge) { parameters.append("bridge") }
         if let model, !Self.models.contains(model) { parameters.append("model") }
@@ -91,7 +93,7 @@ extension InterfaceConfiguration {
             ("vifname", interfaceName != nil), ("ip", ip != nil), ("mtu", mtu != nil), ("vlan", vlan != nil),
         ] where isGiven { parameters.append(parameter) }
         parameters += others.prefix(4).map { DisplayText.shortened($0.key) }
-        return parameters.isEmpty ? nil : "vif \(name) (\(parameters.joined(separator: ", ")))"
+        return parameters.isEmpty ? nil : .interface(name, parameters: parameters)
     }
 
     /// Whether `name` can be a network interface of Linux, without characters that a script could misread.

@@ -7,6 +7,9 @@ package struct EventDocument: APIObject {
     package var principal: String
     package var reason: String?
     package var message: String
+    package var code: String
+    package var arguments: [String: JSONValue]?
+    package var remedy: RemedyDocument?
 
     package static let schema = SchemaNotes(
         "Event", "An event in the pool, at one index of its log.",
@@ -19,10 +22,14 @@ package struct EventDocument: APIObject {
             Field("principal", .principal, "The originator of the event, such as `operator admin` or `server alpha`."),
             Field("reason", "The reason that the originator gave; absent if there is none."),
             Field("message", "The event in words."),
+            Field("code", "The stable code of `message`, such as `agent-restarted`."),
+            Field("arguments", "The values in the sentence, by their names. Absent if there are none."),
+            Field("remedy", "The advice that follows `message`. Absent if there is none."),
         ])
 
     package init(
-        index: UInt64, ordinal: Int, time: APITime, kind: String, target: String, principal: String, reason: String?, message: String
+        index: UInt64, ordinal: Int, time: APITime, kind: String, target: String, principal: String, reason: String?, message: String,
+        code: String = "", arguments: [String: JSONValue]? = nil, remedy: RemedyDocument? = nil
     ) {
         self.index = index
         self.ordinal = ordinal
@@ -32,7 +39,13 @@ package struct EventDocument: APIObject {
         self.principal = principal
         self.reason = reason
         self.message = message
+        self.code = code
+        self.arguments = arguments
+        self.remedy = remedy
     }
+
+    /// The sentence and its advice, for a terminal.
+    package var wholeMessage: String { message.followed(by: remedy) }
 }
 
 package struct EventListDocument: APIObject {

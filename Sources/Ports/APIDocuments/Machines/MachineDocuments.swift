@@ -4,6 +4,7 @@ package struct MachineDocument: PageElement {
     package var uuid: String
     package var status: String
     package var cause: String?
+    package var remedy: RemedyDocument?
     package var intent: String
     package var server: String?
     package var unmanagedDomains: [MachineCopyDocument]?
@@ -28,6 +29,7 @@ package struct MachineDocument: PageElement {
     package var startOrder: Int
     package var startDelaySeconds: Int
     package var blockedReason: String?
+    package var blockedRemedy: RemedyDocument?
     package var locked: Bool
     package var owner: String?
     package var group: String?
@@ -41,6 +43,7 @@ package struct MachineDocument: PageElement {
             Field("uuid", "The UUID of its domains."),
             Field("status", .machineStatus, "The status, as in Oracle's manuals."),
             Field("cause", "A sentence about the cause of the status; absent if there is none."),
+            Field("remedy", "The advice that follows `cause`. Absent if there is none."),
             Field("intent", .machineIntent, "The status that its users requested."),
             Field("server", "The server of the machine's placement; absent without a placement."),
             Field(
@@ -88,6 +91,7 @@ package struct MachineDocument: PageElement {
             Field("startOrder", "The place in the sequence of automatic starts, 0 (first) to 9."),
             Field("startDelaySeconds", "The seconds from the automatic start of this machine until the next order begins."),
             Field("blockedReason", "The reason why the machine is off although it should run; absent for every other machine."),
+            Field("blockedRemedy", "The advice that follows `blockedReason`. Absent if there is none."),
             Field("locked", "Whether the machine is locked. `operations` lists what it still allows."),
             Field("owner", "The name of the account that the machine belongs to; absent if it belongs to none."),
             Field("group", "The name of the group that shares the machine; absent if there is none."),
@@ -281,7 +285,7 @@ package struct ExplanationDocument: APIObject {
     package var machine: String
     package var chosen: String?
     package var blockedReason: String?
-    package var remedy: String?
+    package var remedy: RemedyDocument?
     package var servers: [ServerExplanationDocument]
 
     package static let schema = SchemaNotes(
@@ -290,12 +294,7 @@ package struct ExplanationDocument: APIObject {
             Field("machine", "The name of the virtual machine."),
             Field("chosen", "The name of the server that a start would choose; absent if every server is refused."),
             Field("blockedReason", "The refusal of a start now, whatever the servers are. Absent if there is none."),
-            Field(
-                "remedy",
-                """
-                The advice if no server is chosen. Absent if there is a `blockedReason`, or if the question changes the machine or the \
-                servers.
-                """),
+            Field("remedy", "The advice that follows `blockedReason`, or the advice if no server can take the unchanged machine."),
             Field("servers", "All servers: first the candidates, best first, then the refused servers, ordered by name."),
         ])
 

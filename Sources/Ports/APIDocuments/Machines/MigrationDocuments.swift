@@ -43,7 +43,7 @@ package struct MigrationCheckDocument: APIObject {
     package var chosen: String?
     package var isLive: Bool
     package var blockedReason: String?
-    package var remedy: String?
+    package var remedy: RemedyDocument?
     package var servers: [ServerExplanationDocument]
 
     package static let schema = SchemaNotes(

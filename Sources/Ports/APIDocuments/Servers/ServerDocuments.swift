@@ -10,6 +10,7 @@ package struct ServerDocument: PageElement {
     package var peerAddress: String
     package var apiAddress: String
     package var blockedReason: String?
+    package var remedy: RemedyDocument?
     package var key: String
     package var session: SessionDocument?
     package var facts: ServerFactsDocument?
@@ -47,9 +48,9 @@ package struct ServerDocument: PageElement {
             Field(
                 "blockedReason",
                 """
-                The next step for an operator, so that the server works again. If its agent waits for that, this also has the reason. \
-                Absent if the server works.
+                The reason why the server does not work. Empty if `remedy` says all. Absent if the server works.
                 """),
+            Field("remedy", "The next step for an operator, so that the server works again. Absent if there is none."),
             Field("key", "The SHA-256 of the server's public key, in hexadecimal. Clients identify the server by it."),
             Field("session", "The last run of the agent. Absent until the agent has opened its first session."),
             Field("facts", "The hardware and the hypervisor. Absent until the agent has opened its first session."),

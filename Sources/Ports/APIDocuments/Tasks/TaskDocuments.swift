@@ -5,6 +5,9 @@ package struct TaskDocument: PageElement {
     package var principal: String
     package var status: String
     package var cause: String?
+    package var code: String?
+    package var arguments: [String: JSONValue]?
+    package var remedy: RemedyDocument?
     package var startedAt: APITime
     package var endedAt: APITime?
     package var progress: TaskProgressDocument?
@@ -19,6 +22,9 @@ package struct TaskDocument: PageElement {
             Field("principal", .principal, "The originator, such as `operator admin`."),
             Field("status", .taskStatus, "Whether the task waits, runs or has ended."),
             Field("cause", "A sentence about the cause of a failure, or about what the task waits for. Absent if there is none."),
+            Field("code", "The stable code of `cause`, such as `start-has-failed`. Absent without a cause."),
+            Field("arguments", "The values in the sentence, by their names. Absent if there are none."),
+            Field("remedy", "The advice that follows `cause`. Absent if there is none."),
             Field("startedAt", "The time at which the task began."),
             Field("endedAt", "The time at which the task ended. Absent until the task has ended."),
             Field(
@@ -40,6 +46,9 @@ package struct TaskDocument: PageElement {
         self.endedAt = endedAt
         self.progress = progress
     }
+
+    /// The cause and its advice, for a terminal.
+    package var wholeCause: String? { cause?.followed(by: remedy) }
 
     /// Whether the task has ended, successfully or not.
     package var hasEnded: Bool { ["done", "failed", "cancelled"].contains(status) }

@@ -25,6 +25,6 @@ package enum EventText {
     }
 
     private static func message(of event: EventDocument) -> String {
-        event.reason.map { "\(event.message) Reason: \($0)" } ?? event.message
+        event.reason.map { "\(event.wholeMessage) Reason: \($0)" } ?? event.wholeMessage
     }
 }

@@ -45,12 +45,11 @@ struct Attempts {
         switch problem.kind {
         case .noMaster:
             masterless.append(address)
-            record(Self.cause(of: problem, after: "The request cannot be handled at the moment. "), at: address)
+            record(Self.cause(of: problem), at: address)
             pause = Self.retryAfter(response.headers)
             return nil
         case .outcomeUnknown:
-            let opening = "The result of the request is unknown. "
-            let cause = problem.detail.hasPrefix(opening) ? Self.cause(of: problem, after: opening) : problem.detail
+            let cause = Self.cause(of: problem)
             if !isRepeatable { throw .outcomeUnknown(cause: cause) }
             doubt = cause
             record(cause, at: address)
@@ -127,10 +126,9 @@ struct Attempts {
         causes.append(TextTable.printable("\(address): \(SentenceText.of(cause))"))
     }
 
-    /// Drops the server's opening words and its advice, because the client's message has its own.
-    private static func cause(of problem: ProblemDocument, after opening: String) -> String {
-        let cause = problem.detail.hasSuffix(" \(problem.remedy)") ? problem.detail.dropLast(problem.remedy.count + 1) : problem.detail[...]
-        return String(cause.hasPrefix(opening) ? cause.dropFirst(opening.count) : cause)
+    /// The reason without the server's opening words and its advice, because the client's message has its own.
+    private static func cause(of problem: ProblemDocument) -> String {
+        if case .text(let reason)? = problem.arguments?["reason"] { reason } else { problem.detail }
     }
 
     private static func retryAfter(_ headers: HTTPHeaders) -> Duration {

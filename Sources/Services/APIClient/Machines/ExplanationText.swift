@@ -1,3 +1,5 @@
+import PoolMessages
+import PoolModel
 package import APIDocuments
 
 /// Placement decisions as text for people.
@@ -6,12 +8,12 @@ package enum ExplanationText {
         var table = table(
             of: explanation.servers, chosen: explanation.chosen,
             mark: explanation.blockedReason == nil ? "chosen" : "best for a later start")
-        if let blockedReason = explanation.blockedReason {
+        if let blockedReason = explanation.blockedReason?.followed(by: explanation.remedy) {
             table.note =
                 "\(blockedReason) The table compares the servers for a later start of \(explanation.machine)."
         } else {
             let verdict = explanation.chosen.map { "would start on \($0)." } ?? "cannot start, for the reasons in the table."
-            table.note = "\(explanation.machine) \(verdict)" + (explanation.remedy.map { " \($0)" } ?? "")
+            table.note = "\(explanation.machine) \(verdict)" + (explanation.remedy.map { " \($0.whole)" } ?? "")
         }
         return table
     }
@@ -29,20 +31,23 @@ package enum ExplanationText {
     /// The problem's own text also has the reasons, for clients that show nothing else. They are not repeated here.
     package static func refusalLines(of problem: ProblemDocument) -> [String]? {
         let reasons = (problem.servers ?? []).compactMap { $0.refusal?.message }
-        guard !reasons.isEmpty, problem.detail.hasPrefix("No server can "), let end = problem.detail.firstRange(of: ". ") else {
-            return nil
-        }
-        return ["\(problem.detail[..<end.lowerBound])."] + reasons.map { "  \($0)" } + [problem.remedy]
+        guard !reasons.isEmpty, problem.code == Message.noServerFits.code, case .text(let machine)? = problem.arguments?["vm"],
+            case .text(let operation)? = problem.arguments?["operation"]
+        else { return nil }
+        let cause = Message.noServerFits(operation: operation, vm: machine).words
+        return [cause] + reasons.map { "  \($0)" } + [problem.remedy?.whole].compactMap(\.self)
     }
 
     private static func verdict(of check: MigrationCheckDocument) -> String {
-        if let blockedReason = check.blockedReason { return "\(check.machine) cannot migrate now. \(blockedReason)" }
+        if let blockedReason = check.blockedReason?.followed(by: check.remedy) {
+            return "\(check.machine) cannot migrate now. \(blockedReason)"
+        }
         guard let chosen = check.chosen else {
             // A suitable server is not chosen only if the operator has asked for another one.
             let cause =
                 check.servers.contains { $0.refusal == nil }
                 ? " to the requested server, for the reason in the table." : ", for the reasons in the table."
-            return "\(check.machine) cannot migrate\(cause)" + (check.remedy.map { " \($0)" } ?? "")
+            return "\(check.machine) cannot migrate\(cause)" + (check.remedy.map { " \($0.whole)" } ?? "")
         }
         return """
             \(check.machine) can migrate from \(check.from) to \(chosen)\

@@ -20,7 +20,7 @@ package enum MachineText {
                 preferred(machine), machine.task.map(String.init) ?? "", machine.owner ?? "", machine.group ?? "",
                 machine.intent, String(machine.tagCount), String(machine.epoch), String(machine.id), machine.uuid,
             ]
-            table.add(hasBlockedReasons ? cells + [machine.blockedReason ?? ""] : cells)
+            table.add(hasBlockedReasons ? cells + [machine.wholeBlockedReason ?? ""] : cells)
         }
         return table
     }
@@ -34,8 +34,8 @@ package enum MachineText {
         list.add("description", devices?.description)
         list.add("uuid", machine.uuid)
         list.add("status", status: status(of: machine))
-        list.add("cause", machine.cause)
-        if machine.blockedReason != machine.cause { list.add("not started yet", machine.blockedReason) }
+        list.add("cause", machine.wholeCause)
+        if machine.blockedReason != machine.cause { list.add("not started yet", machine.wholeBlockedReason) }
         if machine.locked {
             list.add("locked", "The machine cannot be stopped, changed or deleted until you run `ovm vm unlock \(machine.name)`.")
         }
@@ -187,4 +187,10 @@ package enum MachineText {
     static func preferred(_ machine: MachineDocument) -> String {
         machine.preferredServers.isEmpty ? "any" : machine.preferredServers.joined(separator: ",")
     }
+}
+
+extension MachineDocument {
+    /// The cause and its advice, for a terminal.
+    package var wholeCause: String? { cause?.followed(by: remedy) }
+    package var wholeBlockedReason: String? { blockedReason?.followed(by: blockedRemedy) }
 }

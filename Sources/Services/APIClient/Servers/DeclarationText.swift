@@ -28,7 +28,7 @@ package enum DeclarationText {
     package static func facts(about server: ServerDocument, lastSign: EventDocument?) -> String {
         let name = TextTable.printable(server.name)
         // The message of a loss would only repeat that the server is silent.
-        let detail = lastSign.map { $0.kind == "server-lost" ? "" : " \(TextTable.printable($0.message))" } ?? ""
+        let detail = lastSign.map { $0.kind == "server-lost" ? "" : " \(TextTable.printable($0.wholeMessage))" } ?? ""
         var lines = [
             lastSign.map { "Server \(name) has been silent since \(QuantityText.time($0.time)).\(detail)" }
                 ?? "The time of the last contact with server \(name) is unknown."
@@ -71,7 +71,7 @@ package enum DeclarationText {
             former.machineCount == 0
             ? ""
             : " These virtual machines can start on other servers: \(machines(of: former)). The pool starts the ones that were running."
-        return "\(name) was declared dead.\(freed) \(TextTable.printable(dead.blockedReason ?? ""))"
+        return "\(name) was declared dead.\(freed) \(TextTable.printable(dead.blockedReason?.followed(by: dead.remedy) ?? ""))"
     }
 
     private static func machines(of server: ServerDocument) -> String {

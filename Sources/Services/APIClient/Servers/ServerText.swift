@@ -28,7 +28,7 @@ package enum ServerText {
         list.add("name", "\(server.name) (\(server.id))")
         list.add("status", status: server.status + (server.isMaster ? ", Server Pool Master" : ""))
         list.add("votes", server.isVoter.map { $0 ? "yes" : "no" })
-        list.add("to do", server.blockedReason)
+        list.add("to do", server.blockedReason?.followed(by: server.remedy))
         list.add("to do", (server.failedChecks ?? []).map { "\($0.cause) \($0.remedy)" })
         if let time = server.facts?.slowWriteMilliseconds {
             list.add(
@@ -93,7 +93,7 @@ package enum ServerText {
             return TextBlocks(["\(name) is in maintenance. \(rest)\n"])
         }
         let stuck = machines.filter { $0.blockedReason != nil }
-        if let remedy = server.blockedReason {
+        if let remedy = server.blockedReason?.followed(by: server.remedy) {
             var table = TextTable([.init("VIRTUAL MACHINE"), .init("STATUS", isStatus: true)])
             for machine in machines { table.add([machine.name, machine.status]) }
             let status = server.status == "dead" ? "was declared dead earlier" : "is also \(server.status)"

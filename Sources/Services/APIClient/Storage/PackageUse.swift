@@ -38,10 +38,19 @@ extension PoolClient {
     /// Runs requests about an ISO file. If there is none with this name, the refusal names the list of ISO files.
     package func aboutImage<Value>(_ body: (PoolClient) async throws(ClientError) -> Value) async throws(ClientError) -> Value {
         do throws(ClientError) { return try await body(self) } catch {
-            guard case .problem(var problem) = error else { throw error }
-            problem.detail = problem.detail.replacing("GET /v1/volumes.", with: "GET /v1/volumes?kind=iso.")
-            problem.detail = problem.detail.replacing("There is no volume ", with: "There is no ISO file ")
-            throw .problem(problem)
+            guard case .problem(let problem) = error else { throw error }
+            throw .problem(problem.callingVolume("ISO file", list: .isoFiles))
         }
+    }
+}
+
+extension ProblemDocument {
+    /// The API speaks of volumes. The command line speaks of disks and ISO files.
+    func callingVolume(_ noun: String, list: ListHint) -> ProblemDocument {
+        guard var unknown = UnknownName(self), unknown.noun == PoolObjectKind.volume.rawValue else { return self }
+        unknown.noun = noun
+        var problem = self
+        problem.describe(unknown, list: list)
+        return problem
     }
 }

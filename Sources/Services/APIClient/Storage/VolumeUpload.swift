@@ -68,7 +68,7 @@ package struct VolumeUpload: Sendable {
         guard let place = present.uploadTo else {
             guard !isSent else { return report(.completing) }
             var cause: String?
-            if let task = present.task { cause = try await client.task(task).cause }
+            if let task = present.task { cause = try await client.task(task).wholeCause }
             return report(.waiting(cause: cause ?? "No server can receive the file at the moment."))
         }
         guard let address = WebAddress(place) else {
@@ -153,7 +153,7 @@ package struct VolumeUpload: Sendable {
             .unauthenticated:
             // The volume is read again before the next attempt. That also finds another server, the right offset, a new token, and the end
             // of the task after the last byte.
-            throw UploadPause(cause: problem.detail)
+            throw UploadPause(cause: problem.whole)
         default: throw ClientError.problem(problem)
         }
     }

@@ -42,7 +42,7 @@ package struct TaskLine: Hashable, Sendable {
     /// The reason why the task has not started, repeats a step or waits for its server; nil while the task makes progress.
     private static func causeOfDelay(_ task: TaskDocument) -> String? {
         let isIdle = task.progress.map { idlePhases.contains($0.phase) } ?? false
-        return task.status == PoolTaskState.waiting.rawValue || isIdle ? task.cause : nil
+        return task.status == PoolTaskState.waiting.rawValue || isIdle ? task.wholeCause : nil
     }
 
     private mutating func drawn(_ task: TaskDocument, after elapsed: Duration) -> String? {

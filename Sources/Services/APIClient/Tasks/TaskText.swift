@@ -1,3 +1,4 @@
+import PoolModel
 package import APIDocuments
 
 /// Tasks as text for people.
@@ -13,7 +14,7 @@ package enum TaskText {
             table.add([
                 String(task.id), task.kind, task.target, task.status, task.progress.map(progress) ?? "", QuantityText.time(task.startedAt),
                 task.principal,
-                task.endedAt.map(QuantityText.time) ?? "-", task.cause ?? "",
+                task.endedAt.map(QuantityText.time) ?? "-", task.wholeCause ?? "",
             ])
         }
         return table
@@ -25,7 +26,7 @@ package enum TaskText {
         list.add("kind", task.kind)
         list.add("target", task.target)
         list.add("status", status: task.status)
-        list.add("details", task.cause)
+        list.add("details", task.wholeCause)
         list.add("progress", task.progress.map { "\(progress($0)), as of \(QuantityText.time($0.asOf))" })
         list.add("by", task.principal)
         list.add("started", QuantityText.time(task.startedAt))
@@ -43,10 +44,23 @@ package enum TaskText {
     /// The error for a task that has failed or was cancelled. Many causes do not say what became of the task.
     package static func sentence(ofUnsuccessful task: TaskDocument) -> String {
         let outcome = "Task \(task.id) (\(task.kind) \(task.target)) \(task.status == "failed" ? "failed" : "was \(task.status)")."
-        guard let cause = task.cause else { return outcome }
-        let statesOutcome = cause.split(separator: ". ").first?.contains(task.status) == true
-        return statesOutcome ? cause : "\(outcome) \(cause)"
+        guard let cause = task.wholeCause else { return outcome }
+        var code = task.code
+        if code == Message.automaticStartWillRepeat.code, case .object(let first)? = task.arguments?["cause"] {
+            code = if case .text(let inner)? = first["code"] { inner } else { nil }
+        }
+        return causesWithOutcome[task.status]?.contains { $0.code == code } == true ? cause : "\(outcome) \(cause)"
     }
+
+    /// The causes that begin with the status of their task.
+    private static let causesWithOutcome: [String: [Message]] = [
+        PoolTaskState.failed.rawValue: [
+            .startHasFailed, .startFailedWithoutCause, .startWasInterrupted, .automaticStartsFailed, .automaticStartsFailedAlike,
+        ],
+        PoolTaskState.cancelled.rawValue: [
+            .taskWasCancelled, .startCancelled, .startWasCancelled, .cancelledBeforeDelivery, .cancelledPartway, .migrationCancelledByStop,
+        ],
+    ]
 
     /// The message after a deletion.
     ///

@@ -39,12 +39,11 @@ struct AccessTokenHandlers: Handlers {
                 try AccountHandlers.accountLifetime(seconds, of: "A token")
             })
         let (name, now) = (request.parameter("name"), clock.now().wall)
-        let list = API.listAccessTokens.path(name)
         let written = try await writes.write(.account(try References.account(request), .addToken(token)), for: request)
         let read = try await writes.lookAfter(written) { state, _ throws(APIRefusal) in
             let account = try state.account(atPath: name)
             guard let stored = account.tokens.first(where: { $0.digest == digest }) else {
-                throw .notFound("token", label, list: "GET \(list)")
+                throw .notFound("token", label, list: .tokens(of: name))
             }
             return AccessTokenDocument(stored, of: account, at: max(state.poolTime, now))
         }
@@ -55,7 +54,7 @@ struct AccessTokenHandlers: Handlers {
     func removeAccessToken(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
         let text = request.parameter("id")
         guard let number = UInt64(text) else {
-            throw .notFound("token", text, list: "GET /v1/accounts/\(PercentText.encode(request.parameter("name")))/tokens")
+            throw .notFound("token", text, list: .tokens(of: request.parameter("name")))
         }
         return try await writes.write(.account(try References.account(request), .removeToken(LogIndex(number))), for: request) {
             _, _ throws(APIRefusal) in DoneDocument()

@@ -148,7 +148,7 @@ struct AccountHandlers: Handlers {
 extension PoolView {
     func account(atPath name: String) throws(APIRefusal) -> Account {
         guard let account = account(named: name) else {
-            throw .notFound("account", name, among: accounts.values.map(\.name), list: "GET /v1/accounts")
+            throw .notFound("account", name, among: accounts.values.map(\.name), list: .accounts)
         }
         return account
     }

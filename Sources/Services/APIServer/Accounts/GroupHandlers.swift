@@ -109,7 +109,7 @@ struct GroupHandlers: Handlers {
 extension PoolView {
     func group(atPath text: String) throws(APIRefusal) -> AccountGroup {
         guard let group = GroupName(text).flatMap({ group(named: $0) }) else {
-            throw .notFound("group", text, among: groups.values.map(\.name.text), list: "GET /v1/groups")
+            throw .notFound("group", text, among: groups.values.map(\.name.text), list: .groups)
         }
         return group
     }

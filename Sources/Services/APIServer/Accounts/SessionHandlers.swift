@@ -110,7 +110,7 @@ struct SessionHandlers: Handlers {
 
     static func checkIsAdministrator(_ caller: Caller) throws(APIRefusal) {
         guard caller.role != .administrator else { return }
-        throw APIRefusal(PoolRefusal(.notAllowed, "Only an administrator may do this. Use an account that has the role `administrator`."))
+        throw APIRefusal(PoolRefusal(.notAllowed, .administratorOnly))
     }
 
     /// Counts a wrong password against the name and the address. Every other outcome is free.

@@ -56,14 +56,10 @@ struct EventFilter: Sendable {
         return principal.map { fits($0, event.principal, in: state) } ?? true
     }
 
-    /// Whether an originator matches. Its `text` is a kind, a space, and a name or number.
-    private func fits(_ wanted: KindAndName, _ text: String, in state: PoolView) -> Bool {
-        let parts = text.split(separator: " ", maxSplits: 1)
-        guard let kind = parts.first, let name = parts.last else { return false }
-        if let wantedKind = wanted.kind, wantedKind != kind { return false }
-        guard let wantedName = wanted.name, wantedName != name else { return true }
-        guard PrincipalKind(rawValue: String(kind))?.isServer == true, let number = UInt64(name), number > 0 else { return false }
-        return state.server(ServerID(number))?.name.text == wantedName
+    /// Whether an originator matches. A server matches by its name and by its number.
+    private func fits(_ wanted: KindAndName, _ principal: Principal, in state: PoolView) -> Bool {
+        if let kind = wanted.kind, kind != principal.kind.rawValue { return false }
+        return wanted.name.map { $0 == principal.name || $0 == state.name(of: principal) } ?? true
     }
 
     /// The allowed kinds before the slash of an object.

@@ -118,10 +118,11 @@ extension PoolView {
 
 extension EventDocument {
     init(_ event: PoolEvent, _ state: PoolView) {
+        let (sentence, remedy) = event.message.shown
         self.init(
             index: event.index.number, ordinal: event.ordinal, time: APITime(event.time), kind: event.kind,
             target: "\(event.objectKind) \(event.object)", principal: state.shown(principal: event.principal),
             reason: event.reason.isEmpty ? nil : event.reason,
-            message: event.text)
+            message: sentence ?? "", code: event.message.code, arguments: event.message.argumentsDocument, remedy: remedy)
     }
 }

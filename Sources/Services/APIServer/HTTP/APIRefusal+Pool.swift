@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import AgentPorts
 import APIDocuments
@@ -6,8 +7,8 @@ import PoolModel
 // The refusals that each request can get.
 extension APIRefusal {
     /// The refusal for a request that the agent did not take. The number of running agents matters only if the agent knows no master.
-    static func notTaken(_ cause: String, _ context: AnswerContext) -> APIRefusal {
-        noMaster(cause, suspectsMajority: context.mastership.master == nil && !context.isStopping)
+    static func notTaken(_ cause: Message, _ context: AnswerContext) -> APIRefusal {
+        noMaster(cause.words, suspectsMajority: context.mastership.master == nil && !context.isStopping)
     }
 
     static func noMaster(_ cause: String, suspectsMajority: Bool = true) -> APIRefusal {
@@ -16,6 +17,7 @@ extension APIRefusal {
         var refusal = APIRefusal(
             .noMaster, cause: "The request cannot be handled at the moment. \(SentenceText.of(cause))",
             remedy: "Try again later. Another server may be able to take the request now." + (suspectsMajority ? majority : ""))
+        refusal.problem.arguments = ["reason": .text(SentenceText.of(cause))]
         refusal.retryAfterSeconds = APILimits.retryAfterSeconds
         return refusal
     }
@@ -39,12 +41,14 @@ extension APIRefusal {
     }
 
     static func outcomeUnknown(_ cause: String) -> APIRefusal {
-        APIRefusal(
+        var refusal = APIRefusal(
             .outcomeUnknown,
             cause: "The result of the request is unknown. \(SentenceText.of(cause))",
             remedy: """
                 Check whether your request was carried out. If you call the API directly, it is safe to repeat the request with the same \
                 \(APIHeader.idempotencyKey).
                 """)
+        refusal.problem.arguments = ["reason": .text(SentenceText.of(cause))]
+        return refusal
     }
 }

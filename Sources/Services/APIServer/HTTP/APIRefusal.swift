@@ -16,17 +16,22 @@ package struct APIRefusal: Error, Hashable, Sendable {
         problem = ProblemDocument(kind, cause: cause, remedy: remedy)
     }
 
+    init(_ kind: ProblemKind, cause: String, remedy: RemedyDocument?) {
+        problem = ProblemDocument(kind, cause: cause, remedy: remedy)
+    }
+
     /// The refusal for an unknown name.
     ///
     /// - Parameters:
     ///   - names: the existing names. The most similar one is suggested.
     ///   - remedy: another sentence about what to do.
     static func notFound(
-        _ noun: String, _ name: String, among names: [String] = [], remedy: String? = nil, list: String
+        _ noun: String, _ name: String, among names: [String] = [], remedy: RemedyDocument? = nil, list: ListHint
     ) -> APIRefusal {
-        let hint = NearestName.find(name, among: names).map { "Did you mean \"\($0)\"? " } ?? ""
-        let remedy = hint + "For a list, use \(list)." + (remedy.map { " \($0)" } ?? "")
-        return APIRefusal(.notFound, cause: "There is no \(noun) \(shown(name)).", remedy: remedy)
+        let nearest = NearestName.find(name, among: names)
+        var refusal = APIRefusal(.notFound, cause: "", remedy: nil)
+        refusal.problem.describe(UnknownName(noun: noun, quotedName: shown(name), nearest: nearest), list: list, remedy: remedy)
+        return refusal
     }
 
     /// The refusal for an invalid value.

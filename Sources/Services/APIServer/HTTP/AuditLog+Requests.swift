@@ -17,14 +17,13 @@ extension AuditLog {
         // The log of the server is for its administrators, so the record names everything.
         let read = await pool.read(.stale, seenBy: .everything) { state, _ -> (event: PoolEvent, by: String)? in
             guard let event = state.events(after: index.previous, most: 1)?.first, event.index == index else { return nil }
-            return (event, state.shown(principal: event.principal))
+            return (event, "\(event.principal.kind.rawValue)/\(state.name(of: event.principal))")
         }
         guard case .value(.some(let found), _) = read else { return }
-        let account = found.by.split(separator: " ", maxSplits: 1).joined(separator: "/")
         record(
             "change",
             [
-                "account": account, "address": request.host, "request": request.operation,
+                "account": found.by, "address": request.host, "request": request.operation,
                 "object": "\(found.event.objectKind)/\(found.event.object)", "event": found.event.kind, "index": "\(index)",
                 "reason": found.event.reason,
             ])

@@ -94,5 +94,5 @@ package final class AuditLog: Sendable {
 
 extension Principal {
     /// The principal in one word, as in the filter of events: `operator/anna`, `root/3`.
-    var word: String { description.split(separator: " ", maxSplits: 1).joined(separator: "/") }
+    var word: String { "\(kind.rawValue)/\(name)" }
 }

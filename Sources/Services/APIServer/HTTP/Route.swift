@@ -85,9 +85,7 @@ final class Route: Sendable {
     /// Refuses a known caller that may not even read here.
     func check(_ caller: Caller) throws(APIRefusal) {
         guard access == .known, case .operator(_, _, _, .monitor) = caller else { return }
-        throw APIRefusal(
-            PoolRefusal(
-                .notAllowed, "The role `monitor` does not allow this request. Ask an administrator for the role `viewer` or a higher one."))
+        throw APIRefusal(PoolRefusal(.notAllowed, .monitorMayNot))
     }
 
     /// Returns the values of the pattern's parameters in a path that matches.

@@ -88,10 +88,12 @@ struct DeviceHandlers: Handlers {
         of machine: VirtualMachine?, _ kind: DeviceChangeKind, _ edit: DeviceEdit, isForced: Bool, _ review: HypervisorReview
     ) throws(APIRefusal) -> DeviceChange {
         guard let machine else {
-            throw APIRefusal(.notFound, cause: "There is no such virtual machine.", remedy: "List the virtual machines with GET /v1/vms.")
+            throw APIRefusal(
+                .notFound, cause: "There is no such virtual machine.",
+                remedy: ListHint.machines.remedy { "List the virtual machines with \($0)." })
         }
         let edited: EditedConfiguration
-        let hostSettings: [String]
+        let hostSettings: [HostSetting]
         do throws(DeviceEditRefusal) {
             let former = try parse(machine.configuration)
             edited = try former.edited(by: edit, addresses: machine.requirements.interfaces.map(\.address))

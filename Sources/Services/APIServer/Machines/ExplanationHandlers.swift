@@ -25,11 +25,11 @@ struct ExplanationHandlers: Handlers {
             let without = try state.servers(named: without)
             let decision = state.decidePlacement(for: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)
             var explanation = ExplanationDocument(machine, decision)
-            explanation.blockedReason =
-                state.refusalOfStart(of: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)?.message
+            let refusal = state.refusalOfStart(of: machine, without: without, memory: memory, virtualCPUs: virtualCPUs)
+            if let refusal { (explanation.blockedReason, explanation.remedy) = refusal.message.shown }
             // Advice for an imagined size or pool would change the real machine without need.
             let isReal = without.isEmpty && memory == nil && virtualCPUs == nil
-            if isReal, explanation.blockedReason == nil { explanation.remedy = state.remedy(of: decision, for: machine) }
+            if isReal, refusal == nil { explanation.remedy = state.remedy(of: decision, for: machine)?.advice }
             return explanation
         }
     }

@@ -1,5 +1,5 @@
 import APIDocuments
-import PoolModel
+package import PoolModel
 import PoolStateMachine
 package import VMConfigFile
 
@@ -10,13 +10,13 @@ package struct HypervisorReview: Sendable {
     package static let none = HypervisorReview { _, _ in [] }
 
     private let look: @Sendable (DomainConfiguration, String) -> [ConfigurationWarning]
-    private let rootReaders: @Sendable (DomainConfiguration) -> [String]
+    private let rootReaders: @Sendable (DomainConfiguration) -> [HostSetting]
 
     /// - Parameters:
     ///   - rootReaders: returns the parts of a configuration for which a root process would read the guest's data, on any hypervisor.
     ///   - look: returns the warnings for a hypervisor in the order of the text. Its name is that in `ServerFacts.hypervisor`.
     package init(
-        rootReaders: @escaping @Sendable (DomainConfiguration) -> [String] = { _ in [] },
+        rootReaders: @escaping @Sendable (DomainConfiguration) -> [HostSetting] = { _ in [] },
         _ look: @escaping @Sendable (DomainConfiguration, _ hypervisor: String) -> [ConfigurationWarning]
     ) {
         self.rootReaders = rootReaders
@@ -28,7 +28,9 @@ package struct HypervisorReview: Sendable {
     /// - Parameters:
     ///   - former: the configuration that was allowed before. Only what is new counts.
     ///   - keys: the new settings by their keys, if the caller knows them better than a comparison does.
-    func hostSettings(of new: DomainConfiguration, addedTo former: DomainConfiguration? = nil, byKeys keys: [String]? = nil) -> [String] {
+    func hostSettings(of new: DomainConfiguration, addedTo former: DomainConfiguration? = nil, byKeys keys: [HostSetting]? = nil)
+        -> [HostSetting]
+    {
         let keys = keys ?? new.settings.hostSettings(addedTo: former?.settings)
         // The hypervisor's plan is costly, and equal domains have equal readers.
         if let former, new.settings.buildsSameDomain(as: former.settings) { return keys }

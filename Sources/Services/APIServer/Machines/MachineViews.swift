@@ -1,3 +1,4 @@
+import PoolMessages
 import APIDocuments
 import MachineLifecycle
 import Placement
@@ -8,9 +9,10 @@ extension MachineDocument {
     /// - Parameter isComplete: whether to include the vm.cfg and the rules.
     init(_ machine: VirtualMachine, _ state: PoolView, isComplete: Bool) {
         let sightings = state.sightings(of: machine)
+        let (cause, blocked) = (machine.cause.shown, state.blockedReason(toStarting: machine)?.shown)
         self.init(
             name: machine.name.text, id: machine.id.number, uuid: machine.uuid.description, status: machine.status.rawValue,
-            cause: machine.cause.isEmpty ? nil : machine.cause, intent: machine.intent.rawValue,
+            cause: cause.sentence, intent: machine.intent.rawValue,
             server: machine.placement.map { state.name(of: $0.server) }, epoch: machine.epoch.number,
             requirements: RequirementsDocument(machine.requirements), preferredServers: machine.preferredServers.map { state.name(of: $0) },
             tagCount: machine.tags.count, task: machine.task?.number, configuration: isComplete ? machine.configuration : nil,
@@ -24,8 +26,9 @@ extension MachineDocument {
                 MigrationDocument(to: state.name(of: $0.target), isLive: $0.isLive, bandwidthMiB: $0.bandwidth)
             }, leftoversOn: machine.leftovers.isEmpty ? nil : machine.leftovers.map { state.name(of: $0.server) },
             autostart: machine.autostart.isOn, startOrder: machine.autostart.order,
-            startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: state.blockedReason(toStarting: machine),
+            startDelaySeconds: Int(machine.autostart.delay.components.seconds), blockedReason: blocked?.sentence,
             locked: machine.isLocked, owner: state.ownerName(of: machine), group: machine.group.flatMap { state.groups[$0]?.name.text })
+        (remedy, blockedRemedy) = (cause.remedy, blocked?.remedy)
     }
 }
 
@@ -68,7 +71,7 @@ extension ServerExplanationDocument {
                     ? nil
                     : verdict.brokenRules.map {
                         BrokenRuleDocument(
-                            rule: $0.rule?.text ?? "", message: "Choosing \(verdict.name) breaks \($0.breach).")
+                            rule: $0.rule?.text ?? "", message: "Choosing \(verdict.name) breaks \($0.breach.words).")
                     })
         case .refused(let refusal): self.init(server: verdict.name.text, refusal: refusal)
         }
@@ -78,7 +81,7 @@ extension ServerExplanationDocument {
     init(server: String, refusal: PlacementRefusal) {
         self.init(
             server: server, score: nil, shares: nil,
-            refusal: RefusalDocument(type: refusal.type.rawValue, message: "\(server) \(refusal.message)."))
+            refusal: RefusalDocument(type: refusal.type.rawValue, message: "\(server) \(refusal.message.words)."))
     }
 }
 
@@ -89,7 +92,7 @@ extension PoolView {
     /// Finds the virtual machine that a path names.
     func machine(atPath text: String) throws(APIRefusal) -> VirtualMachine {
         guard let name = VirtualMachineName(text), let machine = machine(named: name) else {
-            throw .notFound("virtual machine", text, among: machines.map(\.name.text), list: "GET /v1/vms")
+            throw .notFound("virtual machine", text, among: machines.map(\.name.text), list: .machines)
         }
         return machine
     }
@@ -97,7 +100,7 @@ extension PoolView {
     /// Finds the member that a path or a document names.
     func server(atPath text: String) throws(APIRefusal) -> Server {
         guard let name = ServerName(text), let server = server(named: name) else {
-            throw .notFound("server", text, among: activeServers.map(\.name.text), list: "GET /v1/servers")
+            throw .notFound("server", text, among: activeServers.map(\.name.text), list: .servers)
         }
         return server
     }

@@ -29,14 +29,10 @@ struct MigrationHandlers: Handlers {
             let machine = try state.machine(atPath: request.parameter("name"))
             let target = try request.query["server"].map { (name) throws(APIRefusal) in try state.server(atPath: name).id }
             guard let outlook = state.migrationOutlook(of: machine, to: target), let placement = machine.placement else {
-                let command = machine.status == .suspended ? "resume" : "start"
+                let operation = machine.status == .suspended ? "resume" : "start"
                 throw APIRefusal(
                     PoolRefusal(
-                        .machineStateForbids,
-                        """
-                        Virtual machine \(machine.name) cannot migrate, because its status is \(machine.status.rawValue). \
-                        To \(command) the machine, run `ovm vm \(command) \(machine.name)`.
-                        """))
+                        .machineStateForbids, .cannotMigrateInStatus(vm: machine.name, status: machine.status, operation: operation)))
             }
             let explanation = ExplanationDocument(machine, outlook.decision)
             var check = MigrationCheckDocument(
@@ -44,7 +40,7 @@ struct MigrationHandlers: Handlers {
                 blockedReason: state.allowedOperations(of: machine).contains(.migrate)
                     ? nil : "The virtual machine is \(machine.status.rawValue). Only running virtual machines can migrate.",
                 servers: explanation.servers)
-            if check.blockedReason == nil { check.remedy = state.remedy(of: outlook.decision, for: machine, target: target) }
+            if check.blockedReason == nil { check.remedy = state.remedy(of: outlook.decision, for: machine, target: target)?.advice }
             return check
         }
     }

@@ -32,7 +32,7 @@ struct TagHandlers: Handlers {
             let machine = try state.machine(atPath: request.parameter("name"))
             guard let value = machine.tags[key] else {
                 throw .notFound(
-                    "tag", key.text, among: machine.tags.keys.map(\.text), list: "GET /v1/vms/\(PercentText.encode(machine.name.text))/tags"
+                    "tag", key.text, among: machine.tags.keys.map(\.text), list: .tags(of: machine.name.text)
                 )
             }
             return TagDocument(key: key.text, value: value)

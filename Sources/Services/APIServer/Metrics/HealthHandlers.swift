@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import AgentPorts
 import APIDocuments
@@ -39,7 +40,7 @@ struct HealthHandlers: Handlers {
             group.addTask {
                 switch await pool.read(.linearizable, seenBy: .nothing, { _, _ in true }) {
                 case .value: nil
-                case .refused(let cause, _): cause
+                case .refused(let cause, _): cause.words
                 }
             }
             group.addTask {

@@ -55,7 +55,7 @@ enum OpenAPIProblems {
         case .internalError:
             APIRefusal(
                 .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",
-                remedy: "Check the tasks with GET /v1/tasks.")
+                remedy: ListHint.tasks.remedy { "Check the tasks with \($0)." })
         // No operation documents this problem, since a documented operation uses its own method.
         case .methodNotAllowed: RouteTable.wrongMethod("TRACE", operation.path, allowed: [operation.method])
         }
@@ -76,19 +76,19 @@ enum OpenAPIProblems {
     private static func notFound(_ operation: APIOperation) -> APIRefusal {
         if let absence = absences[operation.identifier] { return APIRefusal(absence) }
         return switch operation.path.split(separator: "/").dropFirst().first {
-        case "servers", "explain": .notFound("server", "aplha", among: ["alpha"], list: "GET /v1/servers")
-        case "rules": .notFound("rule", "spread-wbe", among: ["spread-web"], list: "GET /v1/rules")
-        case "accounts": .notFound("account", "vear", among: ["vera"], list: "GET /v1/accounts")
-        case "groups": .notFound("group", "shpo", among: ["shop"], list: "GET /v1/groups")
-        case "tokens": .notFound("join token", "12", list: "GET /v1/tokens")
-        case "tasks": .notFound("task", "12", list: "GET /v1/tasks")
+        case "servers", "explain": .notFound("server", "aplha", among: ["alpha"], list: .servers)
+        case "rules": .notFound("rule", "spread-wbe", among: ["spread-web"], list: .rules)
+        case "accounts": .notFound("account", "vear", among: ["vera"], list: .accounts)
+        case "groups": .notFound("group", "shpo", among: ["shop"], list: .groups)
+        case "tokens": .notFound("join token", "12", list: .joinTokens)
+        case "tasks": .notFound("task", "12", list: .tasks)
         case "sso": APIRefusal(SignOnFailure.absent)
-        case "repositories": .notFound("repository", "mian", among: ["main"], list: "GET /v1/repositories")
-        case "volumes": .notFound("volume", "web1-disk1", among: ["web01-disk1"], list: "GET /v1/volumes")
-        case "templates": .notFound("template", "debain12", among: ["debian12"], list: "GET /v1/templates")
-        case "uploads": .notFound("task", "12", list: "GET /v1/tasks")
+        case "repositories": .notFound("repository", "mian", among: ["main"], list: .repositories)
+        case "volumes": .notFound("volume", "web1-disk1", among: ["web01-disk1"], list: .volumes)
+        case "templates": .notFound("template", "debain12", among: ["debian12"], list: .templates)
+        case "uploads": .notFound("task", "12", list: .tasks)
         case "pool", "watch": PoolReads.beyondLog(LogIndex(9_000), LogIndex(117))
-        default: .notFound("virtual machine", "web1", among: ["web01"], list: "GET /v1/vms")
+        default: .notFound("virtual machine", "web1", among: ["web01"], list: .machines)
         }
     }
 
@@ -101,7 +101,7 @@ enum OpenAPIProblems {
     }
 
     private static func gone(_ operation: APIOperation) -> APIRefusal {
-        if operation.pattern == API.showUpload.operation.pattern { return UploadHandlers.endedUpload(TaskID(12), .done, cause: "") }
+        if operation.pattern == API.showUpload.operation.pattern { return UploadHandlers.endedUpload(TaskID(12), .done, cause: .empty) }
         if operation.identifier == "watchPool" { return WatchHandlers.unwatchable(LogIndex(7)) }
         if operation.kind == .write { return PoolWrites.deletedSince(LogIndex(117)) }
         guard operation.identifier == "listEvents" else { return PoolReads.refusal(of: .notKept(first: LogIndex(90)), asking: LogIndex(7)) }
@@ -124,39 +124,20 @@ enum OpenAPIProblems {
 
     // MARK: Refusals of the state machine
 
-    private static let forbidden = PoolRefusal(
-        .notAllowed,
-        "Account vera needs the role `user` for this change. Use an account or token that has this role, or ask an administrator.")
-    private static let preconditionFailed = PoolRefusal(
-        .changedMeanwhile,
-        "The object has changed since you read it (version 93, now 117). Check the current state, then repeat the change.")
-    private static let keyReused = PoolRefusal(
-        .idempotencyKeyReused, "This Idempotency-Key was already used for a different request. Use a new UUID for each request.")
+    private static let forbidden = PoolRefusal(.notAllowed, .roleNeeded(requester: Message.requesterAccount(account: "vera"), role: "user"))
+    private static let preconditionFailed = PoolRefusal(.changedMeanwhile, .objectChangedMeanwhile(expected: 93, version: 117))
+    private static let keyReused = PoolRefusal(.idempotencyKeyReused, .keyUsedForOtherRequest)
     /// Refusals because the machine's server lacks a resource, by operation.
     private static let rooms: [String: PoolRefusal] = [
-        "changeMachine": PoolRefusal(
-            .noServerFits,
-            """
-            Server beta has no room for this change. Its virtual machines would need 9216 MiB of memory, but the limit is 8192 MiB. \
-            Choose less memory, or stop another virtual machine on that server.
-            """),
-        "attachDisk": unseen("The disk cannot be attached to", "/dev/vg/data"),
-        "insertMedium": unseen("The CD cannot be inserted into", "/iso/debian.iso"),
-        "attachInterface": PoolRefusal(
-            .noServerFits,
-            """
-            The interface cannot be attached to virtual machine web01. Server beta has no bridge xenbr7. Choose another bridge. \
-            `ovm server show beta` lists the bridges.
-            """),
+        "changeMachine": PoolRefusal(.noServerFits, .noMemoryForResize(server: "beta", needed: Mebibytes(9_216), limit: Mebibytes(8_192))),
+        "attachDisk": noRoom(.attachDisk, .diskOutsideStorage(path: "/dev/vg/data"), .choosePathInStorage(server: "beta")),
+        "insertMedium": noRoom(.insertMedium, .diskOutsideStorage(path: "/iso/debian.iso"), .choosePathInStorage(server: "beta")),
+        "attachInterface": noRoom(.attachInterface, .lacksBridge(bridge: "xenbr7"), .chooseAnotherBridge(server: "beta")),
     ]
 
-    private static func unseen(_ failure: String, _ path: String) -> PoolRefusal {
-        PoolRefusal(
-            .noServerFits,
-            """
-            \(failure) virtual machine web01. Server beta cannot use \(path), because that path is outside the server's mounted storage \
-            folders. Choose a path inside a storage folder. `ovm server show beta` lists these folders.
-            """)
+    private static func noRoom(_ change: DeviceChangeKind, _ reason: Message, _ remedy: Message) -> PoolRefusal {
+        let cause = Message.serverRefuses(server: "beta", reason: reason)
+        return PoolRefusal(.noServerFits, .deviceHasNoRoom(change: change, vm: "web01", cause: cause, remedy: remedy))
     }
 
     private static var noPlacement: APIRefusal {
@@ -164,14 +145,10 @@ enum OpenAPIProblems {
         let reasons = [("alpha", 4_096), ("beta", 8_192)].map { name, free in
             (name, PlacementRefusal.notEnoughMemory(needed: needed, free: Mebibytes(free)))
         }
-        let sentences = reasons.map { "Server \($0) \($1.message)." }.joined(separator: " ")
-        var refusal = APIRefusal(
-            PoolRefusal(
-                .noServerFits,
-                """
-                No server can take virtual machine web01. \(sentences) Stop other virtual machines on server beta, or give web01 less \
-                memory: `ovm vm set web01 --memory SIZE`.
-                """))
+        let message = Message.noServerFits(
+            operation: "start", vm: "web01", reasons: Message.sequence(reasons.map { .serverRefuses(server: $0, reason: $1.message) }),
+            remedy: Message.freeMemory(server: "beta", vm: "web01"))
+        var refusal = APIRefusal(PoolRefusal(.noServerFits, message))
         refusal.problem.servers = reasons.map { ServerExplanationDocument(server: $0, refusal: $1) }
         return refusal
     }
@@ -188,102 +165,60 @@ enum OpenAPIProblems {
 
     /// By operation.
     private static let conflicts: [String: PoolRefusal] = [
-        "createMachine": PoolRefusal(
-            .machineNameTaken,
-            "There is already a virtual machine named web01. Choose another name, or look at that machine: `ovm vm show web01`."),
-        "changeMachine": whileStarting("resized"), "deleteMachine": whileStarting("deleted"), "startMachine": whileStarting("started"),
-        "resetMachineStatus": whileStarting("reset to PoweredOff"), "stopMachine": offAlready,
-        "rebootMachine": whilePoweredOff("rebooted"), "pauseMachine": whilePoweredOff("paused"),
-        "unpauseMachine": whilePoweredOff("unpaused"), "suspendMachine": whilePoweredOff("suspended"),
-        "resumeMachine": whilePoweredOff("resumed"), "migrateMachine": whilePoweredOff("migrated"),
+        "createMachine": PoolRefusal(.machineNameTaken, .machineExists(vm: "web01")),
+        "changeMachine": whileStarting("resize"), "deleteMachine": whileStarting("delete"), "startMachine": whileStarting("start"),
+        "resetMachineStatus": whileStarting("reset-status"), "stopMachine": offAlready,
+        "rebootMachine": whilePoweredOff("reboot"), "pauseMachine": whilePoweredOff("pause"),
+        "unpauseMachine": whilePoweredOff("unpause"), "suspendMachine": whilePoweredOff("suspend"),
+        "resumeMachine": whilePoweredOff("resume"), "migrateMachine": whilePoweredOff("migrate"),
         "checkMigration": PoolRefusal(
-            .machineStateForbids,
-            "Virtual machine web01 cannot migrate, because its status is PoweredOff. To start the machine, run `ovm vm start web01`."),
-        "attachDisk": whileStarting("reconfigured"), "detachDisk": whileStarting("reconfigured"),
-        "insertMedium": whileStarting("reconfigured"), "ejectMedium": whileStarting("reconfigured"),
-        "attachInterface": whileStarting("reconfigured"), "detachInterface": whileStarting("reconfigured"),
-        "cancelTask": PoolRefusal(.taskNotCancellable, "Task 12 has already ended (status: cancelled). Nothing was changed."),
-        "createRule": PoolRefusal(
-            .ruleNameTaken,
-            "There is already a rule named \"spread-web\". Choose another name, or look at that rule: `ovm rule show spread-web`."),
-        "createAccount": PoolRefusal(
-            .accountNameTaken,
-            "There is already an account named anna. Choose another name, or delete that account first: `ovm account revoke anna`."),
-        "replaceToken": PoolRefusal(
-            .accountExpired, "Account anna has expired. Extend it first: `ovm account set anna --expires 90d`."),
-        "addAccessToken": PoolRefusal(
-            .accountExpired, "Account anna has expired. Extend it first: `ovm account set anna --expires 90d`."),
+            .machineStateForbids, .cannotMigrateInStatus(vm: "web01", status: MachineStatus.poweredOff, operation: "start")),
+        "attachDisk": devicesWhileStarting, "detachDisk": devicesWhileStarting, "insertMedium": devicesWhileStarting,
+        "ejectMedium": devicesWhileStarting, "attachInterface": devicesWhileStarting, "detachInterface": devicesWhileStarting,
+        "cancelTask": PoolRefusal(.taskNotCancellable, .taskHasEnded(task: 12, state: PoolTaskState.cancelled)),
+        "createRule": PoolRefusal(.ruleNameTaken, .ruleExists(rule: "spread-web")),
+        "createAccount": PoolRefusal(.accountNameTaken, .accountExists(account: "anna")),
+        "replaceToken": accountExpired, "addAccessToken": accountExpired,
         "changeAccount": lastAdministrator, "revokeAccount": lastAdministrator,
         "createGroup": groupNameTaken, "changeGroup": groupNameTaken,
-        "deleteGroup": PoolRefusal(
-            .groupInUse,
-            "Group \"shop\" still has members: anna. Remove each member first: `ovm account set anna --remove-group shop`."),
+        "deleteGroup": PoolRefusal(.groupInUse, .groupHasMembers(group: "shop", account: "anna", rest: 0)),
         "assignMachine": PoolRefusal(
             .quotaExceeded,
-            """
-            Group "shop" has a quota of 4096 MiB of memory. Virtual machine web01 needs 8192 \
-            MiB. Make the machine smaller, or ask an administrator for a larger quota: `ovm group set shop --memory 8192M`.
-            """),
+            .memoryQuotaExceeded(
+                group: "shop", limit: Mebibytes(4_096), tooLarge: true, used: Mebibytes(0), vm: "web01", needed: Mebibytes(8_192),
+                mebibytes: 8_192)),
         "removeServer": PoolRefusal(
             .serverInUse,
-            """
-            Server beta cannot be removed, because it still has 1 virtual machine: web01. \
-            Migrate or stop each machine first: `ovm vm migrate web01` or `ovm vm stop web01`.
-            """),
-        "declareServerDead": PoolRefusal(
-            .serverAlive,
-            """
-            Server beta cannot be declared dead, because it was reachable a few seconds ago. If you have just switched the server off, try \
-            again in 10 seconds. To take a running server out of service, run `ovm server maintenance on beta`. Then migrate or stop its \
-            virtual machines, and shut the server down.
-            """),
-        "join": PoolRefusal(
-            .serverNameTaken,
-            """
-            The pool already has a server named alpha. Choose another name with `--server-name`, or remove the old server: \
-            `ovm server remove alpha`.
-            """),
+            .serverHasMachines(server: "beta", count: 1, vms: ["web01"], rest: 0, remedy: Message.migrateOrStopFirst(vm: "web01"))),
+        "declareServerDead": PoolRefusal(.serverAlive, .serverWasJustReachable(server: "beta")),
+        "join": PoolRefusal(.serverNameTaken, .serverExists(server: "alpha")),
     ]
 
-    private static let lastAdministrator = PoolRefusal(
-        .lastAdministrator,
-        """
-        Account admin is the last permanent administrator, and the pool needs one. First create another administrator account that does \
-        not expire: `ovm account create NAME --role administrator`.
-        """)
-    private static let groupNameTaken = PoolRefusal(
-        .groupNameTaken, "There is already a group named \"shop\". Choose another name, or look at that group: `ovm group show shop`.")
+    private static let accountExpired = PoolRefusal(.accountExpired, .accountHasExpired(account: "anna"))
+    private static let lastAdministrator = PoolRefusal(.lastAdministrator, .lastPermanentAdministrator(account: "admin"))
+    private static let groupNameTaken = PoolRefusal(.groupNameTaken, .groupExists(group: "shop"))
+    private static let devicesWhileStarting = whileStarting("change-devices")
+    private static let offAlready = PoolRefusal(.machineStateForbids, .machineAlreadyInState(vm: "web01", status: MachineStatus.poweredOff))
 
     /// By operation.
     private static let absences: [String: PoolRefusal] = [
-        "createRule": PoolRefusal(
-            .machineNotFound, "There is no virtual machine web09. Check the name with `ovm vm ls`."),
-        "revokeToken": PoolRefusal(.tokenNotFound, "There is no join token with the ID 12. `ovm pool token ls` lists the join tokens."),
-        "cancelTask": PoolRefusal(
-            .taskNotFound, "There is no task 12. The pool keeps only the newest \(PoolLimits.tasks) tasks, and `ovm task ls` lists them."),
-        "join": PoolRefusal(
-            .tokenNotFound, "The pool does not know this join token. Create a new token on a server of the pool: `ovm pool token create`."),
+        "createRule": PoolRefusal(.machineNotFound, .noSuchRuleMember(vm: "web09")),
+        "revokeToken": PoolRefusal(.tokenNotFound, .noSuchJoinToken(token: 12)),
+        "cancelTask": PoolRefusal(.taskNotFound, .noSuchTask(task: 12, limit: PoolLimits.tasks)),
+        "join": PoolRefusal(.tokenNotFound, .joinTokenUnknown),
     ]
 
-    private static func whileStarting(_ participle: String) -> PoolRefusal {
-        PoolRefusal(
-            .machineStateForbids,
-            """
-            Virtual machine web01 cannot be \(participle), because it is Initializing on server beta. \
-            Wait until the current operation is done: `ovm task watch 12`.
-            """)
+    private static func whileStarting(_ operation: String) -> PoolRefusal {
+        let reason = Message.becauseOfStatusOnServer(status: MachineStatus.initializing, server: "beta")
+        let remedy = Message.waitForOperation(task: 12)
+        return PoolRefusal(.machineStateForbids, .operationNotAllowed(vm: "web01", operation: operation, reason: reason, remedy: remedy))
     }
 
-    private static func whilePoweredOff(_ participle: String) -> PoolRefusal {
-        let isSubstitute = ["rebooted", "unpaused", "resumed"].contains(participle)
-        return PoolRefusal(
-            .machineStateForbids,
-            """
-            Virtual machine web01 cannot be \(participle), because it is PoweredOff. \
-            \(isSubstitute ? "To start the machine instead, run" : "Start the machine first:") `ovm vm start web01`.
-            """)
+    private static func whilePoweredOff(_ operation: String) -> PoolRefusal {
+        let reason = Message.becauseOfStatus(status: MachineStatus.poweredOff)
+        let remedy: Message =
+            ["reboot", "unpause", "resume"].contains(operation)
+            ? .otherOperationInstead(operation: "start", vm: "web01") : .otherOperationFirst(operation: "start", vm: "web01")
+        return PoolRefusal(.machineStateForbids, .operationNotAllowed(vm: "web01", operation: operation, reason: reason, remedy: remedy))
     }
-
-    private static let offAlready = PoolRefusal(
-        .machineStateForbids, "Virtual machine web01 is already powered off. No action is needed.")
 }

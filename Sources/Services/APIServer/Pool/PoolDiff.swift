@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentPorts
 import APIDocuments
 import PoolModel
@@ -224,8 +225,8 @@ struct PoolDiff {
 extension ChangeEntryDocument {
     fileprivate init(_ step: PoolStep, _ event: PoolEvent?, _ state: PoolView) {
         self.init(
-            index: step.index.number, time: APITime(step.time), principal: state.shown(principal: step.principal.description),
-            reason: step.reason.isEmpty ? nil : step.reason, kind: event?.kind, message: event?.text)
+            index: step.index.number, time: APITime(step.time), principal: state.shown(principal: step.principal),
+            reason: step.reason.isEmpty ? nil : step.reason, kind: event?.kind, message: event?.message.words)
     }
 }
 

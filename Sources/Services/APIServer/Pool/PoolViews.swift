@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import AgentPorts
 import APIDocuments
@@ -44,8 +45,8 @@ extension PoolDocument {
         let sorted = servers.sorted { $0.name < $1.name }
         var blockedReasons = sorted.compactMap { server -> String? in
             switch ServerStatusWord(server) {
-            case .blocked: state.blockedReason(of: server)
-            case .unreachable: state.blockedReason(of: server).map { "Server \(server.name) is unreachable. \($0)" }
+            case .blocked: state.blockedReason(of: server)?.words
+            case .unreachable: state.blockedReason(of: server).map { "Server \(server.name) is unreachable. \($0.words)" }
             case .dead, .joining, .stopped, .maintenance, .active: nil
             }
         }

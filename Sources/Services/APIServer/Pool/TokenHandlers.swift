@@ -28,7 +28,7 @@ struct TokenHandlers: Handlers {
         let text = request.parameter("id")
         return try await reads.answer(request) { state, _ throws(APIRefusal) in
             guard let number = UInt64(text), let stored = state.token(TokenID(number)) else {
-                throw .notFound("join token", text, list: "GET /v1/tokens")
+                throw .notFound("join token", text, list: .joinTokens)
             }
             return TokenDocument(stored, state)
         }
@@ -76,7 +76,7 @@ struct TokenHandlers: Handlers {
 
     func revokeToken(_ request: APIRequest) async throws(APIRefusal) -> Reply<DoneDocument> {
         let text = request.parameter("id")
-        guard let number = UInt64(text) else { throw .notFound("join token", text, list: "GET /v1/tokens") }
+        guard let number = UInt64(text) else { throw .notFound("join token", text, list: .joinTokens) }
         return try await writes.write(.revokeToken(TokenID(number)), for: request) { _, _ throws(APIRefusal) in DoneDocument() }
     }
 

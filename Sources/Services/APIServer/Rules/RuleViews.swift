@@ -36,7 +36,9 @@ extension PoolView {
         if let rule = ruleIfAny(atPath: text) { return rule }
         throw .notFound(
             "rule", text, among: rules.map(\.definition.name.text),
-            remedy: machine.map { "To create the rule, run `ovm rule add \(text) --anti-affinity --vm \($0),OTHER`." },
-            list: "GET /v1/rules")
+            remedy: machine.map {
+                RemedyDocument(text: "", commandLine: "To create the rule, run `ovm rule add \(text) --anti-affinity --vm \($0),OTHER`.")
+            },
+            list: .rules)
     }
 }

@@ -1,3 +1,4 @@
+import PoolMessages
 import APIDocuments
 import Placement
 import PoolModel
@@ -29,7 +30,7 @@ struct ServerOutlook: Sendable {
         guard decision.chosen == nil else { return nil }
         let reasons = decision.verdicts.filter { $0.server != server.id }.compactMap { verdict -> String? in
             guard case .refused(let refusal) = verdict.finding else { return nil }
-            return "Server \(verdict.name) \(refusal.message)."
+            return "Server \(verdict.name) \(refusal.message.words)."
         }
         guard !reasons.isEmpty else { return "The pool has only one server." }
         let listed = reasons.prefix(3).joined(separator: " ")

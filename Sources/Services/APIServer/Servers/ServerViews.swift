@@ -40,19 +40,11 @@ enum ServerStatusWord: String, CaseIterable {
 
 extension PoolView {
     /// The reason why a server does not work, or what an operator must do then. Nil if it works.
-    func blockedReason(of server: Server) -> String? {
+    func blockedReason(of server: Server) -> Message? {
         switch ServerStatusWord(server) {
         case .blocked: server.blockedReason
-        case .dead where server.mustJoinAgain:
-            """
-            Server \(server.name) cannot connect, because `ovm pool recover` has excluded it from the pool. Run `ovm server \
-            remove \(server.name)`. Then the server can join again with an empty data directory.
-            """
-        case .dead:
-            """
-            Reboot server \(server.name) to bring it back into the pool. If the server is gone for good, run `ovm server remove \
-            \(server.name)`.
-            """
+        case .dead where server.mustJoinAgain: .excludedByRecovery(server: server.name)
+        case .dead: .rebootOrRemove(server: server.name)
         case .unreachable, .stopped: directory[server.id].remedyOfSilence
         case .joining, .maintenance, .active: nil
         }
@@ -65,11 +57,12 @@ extension ServerDocument {
     ///   - voters: the servers that vote. Nil for a former state.
     init(_ server: Server, _ state: PoolView, master: ServerID?, voters: [ServerID]? = nil) {
         let missing = state.overcommittedMemory(on: server.id)
+        let blocked = state.blockedReason(of: server)?.shown
         self.init(
             id: server.id.number, name: server.name.text, roles: server.roles.words, status: ServerStatusWord(server).rawValue,
             isMaster: server.id == master, isReachable: server.isSessionOpen && server.isReachable, inMaintenance: server.isInMaintenance,
             peerAddress: server.peerAddress, apiAddress: server.apiAddress, key: server.key.description,
-            blockedReason: state.blockedReason(of: server),
+            blockedReason: blocked?.sentence,
             session: server.boot.map { boot in
                 SessionDocument(
                     number: server.session.number, boot: boot.description, agentVersion: server.agentVersion, isOpen: server.isSessionOpen)
@@ -80,7 +73,7 @@ extension ServerDocument {
             machineCount: state.reservations(on: server.id).machines, joinedAt: APITime(server.joinedAt),
             hardware: server.hardware?.description,
             unmanagedDomains: server.unmanagedDomains.isEmpty ? nil : Self.unmanagedDomains(of: server, state))
-        isVoter = voters?.contains(server.id)
+        (isVoter, remedy) = (voters?.contains(server.id), blocked?.remedy)
         let failed = FailedCheckDocument.list(of: server, state)
         failedChecks = failed.isEmpty ? nil : failed
     }

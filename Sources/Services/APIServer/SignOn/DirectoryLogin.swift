@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import AgentPorts
 import APIDocuments
@@ -65,7 +66,7 @@ struct DirectoryLogin: Handlers {
         case .outcome(.done, let index): await api.audit.recordChange(command, by: .root(server), at: index, request, in: api.pool)
         case .outcome(.refused(let refusal), _): throw APIRefusal(refusal)
         case .notTaken(let cause): throw .notTaken(cause, written.context)
-        case .unknown(let cause): throw .outcomeUnknown(cause)
+        case .unknown(let cause): throw .outcomeUnknown(cause.words)
         }
     }
 }

@@ -56,7 +56,7 @@ struct AdoptionHandlers: Handlers {
             } catch {
                 // Without an outcome, the next request finds out what was adopted.
                 if [.noMaster, .outcomeUnknown, .unauthenticated].contains(error.problem.kind) { throw error }
-                plan.refused(step, because: error.problem.detail)
+                plan.refused(step, because: error.problem.whole)
             }
         }
     }

@@ -111,7 +111,7 @@ struct MachineDraft: Sendable {
 
     /// Inserts an ISO file into an empty drive, or into a new one.
     mutating func insert(cd name: String) throws(APIRefusal) {
-        let volume = try state.volume(atPath: name, noun: "ISO file", list: "GET /v1/volumes?kind=iso")
+        let volume = try state.volume(atPath: name, noun: "ISO file", list: .isoFiles)
         guard volume.kind == .iso else { throw Self.wrongKind(volume, expected: "an ISO file", list: "ovm iso ls") }
         if let drive = settings.disks.firstIndex(where: { $0.isCDROM && $0.target.isEmpty }) {
             settings.disks[drive].target = state.path(of: volume)
@@ -213,7 +213,7 @@ extension PoolView {
         switch reference {
         case .named(let name): return try repository(atPath: name.text)
         case .numbered(let id):
-            guard let repository = repository(id) else { throw .notFound("repository", "\(id)", list: "GET /v1/repositories") }
+            guard let repository = repository(id) else { throw .notFound("repository", "\(id)", list: .repositories) }
             return repository
         }
     }

@@ -9,7 +9,7 @@ struct NoVolumes: VolumePort {
 
     func perform(
         _ operation: StorageOperation, as attempt: StorageAttempt, progress: @escaping @Sendable (Int) -> Void
-    ) async -> StorageOperationResult { .failed(cause: Self.message) }
+    ) async -> StorageOperationResult { .failed(cause: .foreign(Self.message)) }
 
     func received(for job: TaskID) async -> Int64? { nil }
 

@@ -48,7 +48,7 @@ struct RepositoryFileHandlers: Handlers {
     func restoredSize(of wanted: CreateVolumeRequest, _ request: APIRequest) async throws(APIRefusal) -> Mebibytes? {
         guard let entry = wanted.restoreFrom, let name = wanted.repository else { return nil }
         guard let found = try await bin(of: name, for: request).1.first(where: { $0.entry == entry }) else {
-            throw .notFound("deleted volume", entry, list: "GET /v1/repositories/{name}/bin")
+            throw .notFound("deleted volume", entry, list: .deletedVolumes)
         }
         return Mebibytes(Int(max(0, found.bytes - 1) >> 20) + 1)
     }

@@ -1,3 +1,4 @@
+import PoolMessages
 import APIDocuments
 import PoolModel
 import PoolStateMachine
@@ -41,7 +42,7 @@ extension RepositoryDocument {
 
 extension VolumeDocument {
     init(_ volume: Volume, _ state: PoolView) {
-        let cause: String? = if case .failed(let cause) = volume.state { cause } else { nil }
+        let cause: String? = if case .failed(let cause) = volume.state { cause.words } else { nil }
         self.init(
             name: volume.name.text, id: volume.id.number, kind: volume.kind.rawValue,
             repository: state.repository(volume.repository)?.name.text ?? "", path: state.path(of: volume), sizeMiB: volume.size.count,
@@ -76,7 +77,8 @@ extension TemplateDocument {
         let failure = disks.lazy.compactMap { disk in if case .failed(let cause) = disk.state { cause } else { nil } }.first
         let status: VolumeStatusWord = failure != nil ? .failed : disks.allSatisfy(\.state.isComplete) ? .ready : .making
         self.init(
-            name: template.name.text, id: template.id.number, description: template.description, status: status.rawValue, cause: failure,
+            name: template.name.text, id: template.id.number, description: template.description, status: status.rawValue,
+            cause: failure?.words,
             task: disks.lazy.compactMap(\.state.job).first?.number, domainType: template.requirements.domainType.rawValue,
             memoryMiB: template.requirements.memory.count, virtualCPUs: template.requirements.virtualCPUs,
             disks: disks.map { TemplateDiskDocument(volume: $0.name.text, sizeMiB: $0.size.count) }, approved: template.isApproved,
@@ -105,7 +107,7 @@ extension PoolView {
     /// Finds the repository that a path or a document names.
     func repository(atPath text: String) throws(APIRefusal) -> Repository {
         guard let repository = RepositoryName(text).flatMap({ repository(named: $0) }) else {
-            throw .notFound("repository", text, among: repositories.map(\.name.text), list: "GET /v1/repositories")
+            throw .notFound("repository", text, among: repositories.map(\.name.text), list: .repositories)
         }
         return repository
     }
@@ -115,7 +117,7 @@ extension PoolView {
     /// - Parameters:
     ///   - noun: the kind of volume that the request expects.
     ///   - list: the request that lists the possible volumes.
-    func volume(atPath text: String, noun: String = "volume", list: String = "GET /v1/volumes") throws(APIRefusal) -> Volume {
+    func volume(atPath text: String, noun: String = "volume", list: ListHint = .volumes) throws(APIRefusal) -> Volume {
         guard let volume = VolumeName(text).flatMap({ volume(named: $0) }) else {
             throw .notFound(noun, text, among: volumes.map(\.name.text), list: list)
         }
@@ -126,10 +128,9 @@ extension PoolView {
     func template(atPath text: String) throws(APIRefusal) -> Template {
         guard let template = TemplateName(text).flatMap({ template(named: $0) }) else {
             // The hint is the same whether or not a hidden template has this name.
-            let hint = """
-                To use another group's template, ask someone with the role `manager` to run `ovm template approve NAME`.
-                """
-            throw .notFound("template", text, among: templates.map(\.name.text), remedy: isComplete ? nil : hint, list: "GET /v1/templates")
+            let advice = "To use another group's template, ask someone with the role `manager` to"
+            let hint = RemedyDocument(text: "\(advice) approve it.", commandLine: "\(advice) run `ovm template approve NAME`.")
+            throw .notFound("template", text, among: templates.map(\.name.text), remedy: isComplete ? nil : hint, list: .templates)
         }
         return template
     }

@@ -1,3 +1,4 @@
+import PoolMessages
 import AgentCore
 import AgentPorts
 import APIDocuments
@@ -101,7 +102,7 @@ struct UploadHandlers: Handlers {
                     .forbidden, cause: "This account is not allowed to change the \(volume.nounAndName).",
                     remedy: ConsoleHandlers.remedyOfForbidden)
             }
-            guard let server = job.server else { throw Self.withoutServer(job.id, cause: state.task(job.id)?.cause ?? "") }
+            guard let server = job.server else { throw Self.withoutServer(job.id, cause: state.task(job.id)?.cause.words ?? "") }
             guard server == context.answeredBy else {
                 throw .elsewhere(state.server(server), request.path, "Server \(state.name(of: server)) handles this upload.")
             }
@@ -148,10 +149,11 @@ struct UploadHandlers: Handlers {
             remedy: "Cancel the upload's task, then upload the file again.")
     }
 
-    static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: String) -> APIRefusal {
+    static func endedUpload(_ task: TaskID, _ state: PoolTaskState, cause: Message) -> APIRefusal {
         APIRefusal(
             .gone, cause: "The upload (task \(task)) has already ended\(state == .failed ? " with an error" : "").",
-            remedy: cause.isEmpty ? "To see whether the file is complete, send GET /v1/volumes." : cause)
+            remedy: cause.isEmpty
+                ? ListHint.volumes.remedy { "To see whether the file is complete, send \($0)." } : RemedyDocument(text: cause.words))
     }
 
     /// Takes a seat for a request that sends a part of a file, because each one needs memory.
@@ -202,13 +204,13 @@ extension APIRefusal {
     }
 
     init(_ error: VolumeError) {
-        let parts = error.message.split(separator: ". ", maxSplits: 1).map(String.init)
+
         let kind: ProblemKind =
             switch error.kind {
             case .unknownUpload: .gone
             case .wrongOffset: .conflict
             case .full, .other: .storageUnavailable
             }
-        self.init(kind, cause: APIRefusal.sentence(parts.first ?? error.message), remedy: parts.count > 1 ? parts[1] : "")
+        self.init(kind, cause: error.message, remedy: nil)
     }
 }

@@ -81,7 +81,7 @@ struct TaskHandlers: Handlers {
 
     func cancelTask(_ request: APIRequest) async throws(APIRefusal) -> Reply<TaskDocument> {
         let id = request.parameter("id")
-        guard let number = UInt64(id) else { throw .notFound("task", id, list: "GET /v1/tasks") }
+        guard let number = UInt64(id) else { throw .notFound("task", id, list: .tasks) }
         return try await writes.write(.cancelTask(TaskID(number)), for: request) { state, _ throws(APIRefusal) in
             TaskDocument(try state.task(atPath: id), state)
         }
@@ -92,7 +92,7 @@ extension PoolView {
     /// Finds the task that a path names.
     func task(atPath text: String) throws(APIRefusal) -> PoolTask {
         guard let number = UInt64(text), let task = self.task(TaskID(number)) else {
-            throw .notFound("task", text, list: "GET /v1/tasks")
+            throw .notFound("task", text, list: .tasks)
         }
         return task
     }
@@ -108,10 +108,12 @@ extension TaskProgressDocument {
 
 extension TaskDocument {
     init(_ task: PoolTask, _ state: PoolView) {
+        let shown = task.cause.shown
         self.init(
             id: task.id.number, kind: task.kind.rawValue, target: task.subjectName, principal: state.shown(principal: task.principal),
-            status: task.state.rawValue, cause: task.cause.isEmpty ? nil : task.cause, startedAt: APITime(task.startedAt),
+            status: task.state.rawValue, cause: shown.sentence, startedAt: APITime(task.startedAt),
             endedAt: task.endedAt.map { APITime($0) })
+        (code, arguments, remedy) = (task.cause.isEmpty ? nil : task.cause.code, task.cause.argumentsDocument, shown.remedy)
         guard task.state == .running, let placement = task.machine.flatMap({ state.machine($0) })?.placement,
             placement.order?.task == task.id, !state.directory[placement.server].isHeard
         else { return }

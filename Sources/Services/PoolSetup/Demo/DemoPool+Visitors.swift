@@ -45,7 +45,7 @@ extension DemoPool {
             throw DemoError(
                 """
                 The disks of the virtual machine "\(machine)" were not created. \
-                \(ended.cause ?? "See the agents' logs in \(settings.folder).")
+                \(ended.wholeCause ?? "See the agents' logs in \(settings.folder).")
                 """
             )
         }

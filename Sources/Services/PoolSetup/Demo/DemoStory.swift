@@ -94,7 +94,7 @@ extension DemoPool {
                 return task.hasEnded ? task : nil
             }
             guard task.status == "done" else {
-                throw DemoError("\(machine.name) did not start. \(task.cause ?? "See the agents' logs in \(settings.folder).")")
+                throw DemoError("\(machine.name) did not start. \(task.wholeCause ?? "See the agents' logs in \(settings.folder).")")
             }
             let running = try await ask { try await $0.machine(machine.name) }
             let scores = explanation.servers.map { server in

@@ -251,7 +251,7 @@ struct NewMachine {
                 if let task = machine.task {
                     _ = try await client.follow(task)
                 } else {
-                    guard let blockedReason = machine.blockedReason, machine.status != "Error" else { return machine }
+                    guard let blockedReason = machine.wholeBlockedReason, machine.status != "Error" else { return machine }
                     if blockedReason != shown, ContinuousClock.now - begin > Self.timeout {
                         if shown == nil {
                             Console.note(

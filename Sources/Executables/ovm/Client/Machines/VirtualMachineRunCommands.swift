@@ -49,7 +49,7 @@ struct VirtualMachineStartCommand: AsyncParsableCommand {
         try console.show(machine) {
             let place = MachineText.sentence(of: machine)
             // The task's own message only repeats the server. It is used if the pool chose a different server than predicted.
-            let reasons = ExplanationText.reasons(for: machine.server, in: explanation) ?? ended.cause
+            let reasons = ExplanationText.reasons(for: machine.server, in: explanation) ?? ended.wholeCause
             return ([place] + (reasons.map { [$0] } ?? [])).joined(separator: "\n") + "\n"
         }
     }

@@ -107,9 +107,8 @@ extension PoolClient {
     /// - Returns: a blank and the sentences about a file that was kept, or nothing.
     @discardableResult
     func settle(_ done: DoneDocument, isAwaited: Bool = true) async throws -> String {
-        guard isAwaited, let task = done.task, let cause = try await finish(task).cause, cause.contains("`ovm storage check`") else {
-            return ""
-        }
-        return " " + cause
+        guard isAwaited, let task = done.task else { return "" }
+        let ended = try await finish(task)
+        return ended.code == Message.fileKept.code ? " " + (ended.wholeCause ?? "") : ""
     }
 }

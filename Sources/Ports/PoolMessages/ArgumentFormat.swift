@@ -1,0 +1,96 @@
+import PoolModel
+
+/// How a template shows an argument: `{operation:participle}`. For a list, a format applies to each value.
+enum ArgumentFormat: Sendable {
+    /// Words for the stable words of an enum. A word that is not listed is shown as it is.
+    case vocabulary([String: String])
+    case function(@Sendable (String) -> String)
+    case list(between: String, beforeLast: String)
+
+    init?(_ name: String) {
+        guard let format = Self.named[name] else { return nil }
+        self = format
+    }
+
+    func applied(to text: String) -> String {
+        switch self {
+        case .vocabulary(let words): words[text] ?? text
+        case .function(let function): function(text)
+        case .list: text
+        }
+    }
+
+    private static let named: [String: ArgumentFormat] = [
+        "and": .list(between: ", ", beforeLast: " and "),
+        "or": .list(between: " or ", beforeLast: " or "),
+        "otherTag": .list(between: " or the tag ", beforeLast: " or the tag "),
+        "sentences": .list(between: " ", beforeLast: " "),
+        "clauses": .list(between: ". ", beforeLast: ". "),
+        "semicolons": .list(between: "; ", beforeLast: "; "),
+        "capital": .function { $0.prefix(1).uppercased() + $0.dropFirst() },
+        "quoted": .function { "\"\($0)\"" },
+        "code": .function { "`\($0)`" },
+        "shell": .function { $0.shellWord },
+        "parameter": .function { diskParameters[$0] ?? "`\($0)`" },
+        "predicate": .function { $0 == "Error" || $0 == "Unknown" ? "has the status \($0)" : "is \($0)" },
+        "command": .function { $0 == "iso" ? "iso" : "disk" },
+        "span": .function { Int64($0).map(span) ?? $0 },
+        "wait": .function { Int64($0).map(wait) ?? $0 },
+        "state": .vocabulary(["Paused": "paused", "Suspended": "suspended", "PoweredOff": "powered off"]),
+        "placement": .vocabulary(["start": "take", "migrate": "receive"]),
+        "console": .vocabulary(["text": "text console", "log": "console log"]),
+        "noun": .vocabulary([
+            "change-device": "device change", "change-devices": "device change", "migrate": "migration", "vm": "virtual machine",
+            "template-disk": "template disk", "iso": "ISO file", "package": "uploaded file",
+        ]),
+        "article": .vocabulary(["disk": "a disk", "template-disk": "a template disk", "iso": "an ISO file", "package": "an uploaded file"]),
+        "participle": .vocabulary([
+            "start": "started", "stop": "stopped", "reboot": "rebooted", "pause": "paused", "unpause": "unpaused", "suspend": "suspended",
+            "resume": "resumed", "migrate": "migrated", "resize": "resized", "change-devices": "reconfigured", "rename": "renamed",
+            "delete": "deleted", "reset-status": "reset to PoweredOff", "change": "changed",
+        ]),
+        "doing": .vocabulary([
+            "stop": "stopping the virtual machine", "reboot": "rebooting the virtual machine", "pause": "pausing the virtual machine",
+            "unpause": "unpausing the virtual machine", "suspend": "saving the guest's memory",
+            "resize": "changing the memory or CPUs of the virtual machine", "change-devices": "changing the devices of the virtual machine",
+        ]),
+        "afterwards": .vocabulary([
+            "pause": "pause the machine", "suspend": "suspend the machine", "resize": "resize the machine",
+            "change-devices": "make your change",
+        ]),
+        "request": .vocabulary([
+            "create": "the request to build the domain", "unpause": "the request to unpause the domain",
+            "pause": "the request to pause the domain", "shutdown": "the request to shut down the guest",
+            "reboot": "the request to reboot the guest", "resize": "the request to resize the virtual machine",
+            "change-device": "the request to change the devices", "destroy": "the request to destroy the domain",
+            "suspend": "the request to suspend the guest", "unsuspend": "the request to resume the suspended guest",
+            DomainOperationKind.removeSavedState.rawValue: "the request to delete the saved state",
+            "send": "the request to migrate the guest to another server", "receive": "the request to accept an incoming migration",
+            "dump": "the request to dump the guest's memory",
+        ]),
+        "storageWork": .vocabulary([
+            "prepare": "preparing", "empty-bin": "emptying", "create": "creating", "resize": "resizing", "delete": "deleting",
+        ]),
+        "origin": .vocabulary([
+            "empty": "created empty", "upload": "created from an upload", "download": "created from a URL",
+            "first-boot": "used for first-boot settings", "copy": "created as a copy", "import": "imported",
+        ]),
+        "firstBoot": .vocabulary(["address": "The guest's address", "gateway": "The gateway", "name-server": "The address of a DNS server"]
+        ),
+    ]
+
+    private static let diskParameters = [
+        "target": "target with special characters", "root-process": "access through a root process as with `w!` or `qdisk`",
+    ]
+
+    private static func span(seconds: Int64) -> String {
+        switch seconds {
+        case (2 * 86_400)...: "\(seconds / 86_400) days"
+        case (2 * 3_600)...: "\(seconds / 3_600) hours"
+        case 120...: "\(seconds / 60) minutes"
+        default: "\(seconds) s"
+        }
+    }
+
+    private static func wait(milliseconds: Int64) -> String { milliseconds < 10_000 ? "\(milliseconds) ms" : "\(milliseconds / 1_000) s" }
+}

@@ -1,0 +1,45 @@
+package import PoolModel
+
+/// The words of all messages.
+package enum Catalogue {
+    /// The text of each template, by its code.
+    package static let texts: [String: String] = Dictionary(
+        uniqueKeysWithValues: [
+            AccountWords.all, AgentWords.all, MachineWords.all, MigrationWords.all, PlacementWords.all, PoolWords.all, RuleWords.all,
+            ServerWords.all, StorageWords.all,
+        ].joined().map { ($0.key.code, $0.value) })
+
+    static let templates = texts.mapValues(Template.init)
+}
+
+/// A message in words.
+package struct Wording: Hashable, Sendable {
+    /// The facts, without the advice. Empty if the message is only advice.
+    package var detail = ""
+    package var remedy: Remedy?
+
+    /// The facts and the advice with its commands, for a terminal or a journal.
+    package var whole: String {
+        guard let advice = remedy?.commandLine else { return detail }
+        return detail.isEmpty ? advice : "\(detail) \(advice)"
+    }
+}
+
+/// The advice of a message.
+package struct Remedy: Hashable, Sendable {
+    /// For people who have buttons instead of commands. Empty if the advice is only a command.
+    package var text = ""
+    /// The advice with its commands.
+    package var commandLine = ""
+    /// The first command of the advice as a stable word, for example `vm-unlock`.
+    package var action: String?
+    /// The name or the number of the object to which the action applies.
+    package var target: String?
+}
+
+extension Message {
+    package var wording: Wording { Writer.wording(of: self) }
+
+    /// The whole message for a terminal or a journal.
+    package var words: String { wording.whole }
+}
