@@ -229,3 +229,8 @@ extension PoolState {
     /// These tests have no encoding. WireFormatTests check the digest that agents send.
     var digest: UInt64 { ComparedState(self).digestInProcess }
 }
+
+extension ComparedState {
+    /// A digest of the values instead of their encoding. It also finds a field that the encoding omits, but differs between processes.
+    var digestInProcess: UInt64 { digest { withUnsafeBytes(of: $0.hashValue) { Array($0) } } }
+}

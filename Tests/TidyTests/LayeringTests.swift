@@ -148,10 +148,7 @@ struct LayeringTests {
         }
 
         #expect(sizes.count > 1_000)
-        let exceptions: [String: Int] = [
-            "PoolStateMachine.PoolState": 5_100
-        ]
-        #expect(sizes.filter { $0.value > exceptions[$0.key] ?? 1_500 } == [:])
+        #expect(sizes.filter { $0.value > 1_500 } == [:])
     }
 
     @Test("each module has its DESIGN.md")

@@ -11,9 +11,9 @@ package struct ComparedState: Sendable {
     /// - Parameter round: the number of the comparison. Each round covers other objects of the large tables. Nil covers all objects.
     package init(_ whole: PoolState, round: UInt64? = nil) {
         state = whole
-        state.events = whole.events.emptied
-        state.idempotency = IdempotencyTable()
-        keyDigest = whole.idempotency.digest
+        state.context.dropEvents()
+        state.ledger.dropKeys()
+        keyDigest = whole.ledger.idempotency.digest
         slice = StateSlice(round: round)
     }
 
@@ -35,10 +35,6 @@ package struct ComparedState: Sendable {
         digest.add(encode(parts))
         return digest.result
     }
-
-    /// A digest of the values instead of their encoding. It also finds a field that the encoding omits, but differs between processes.
-    /// For tests and simulation.
-    package var digestInProcess: UInt64 { digest { withUnsafeBytes(of: $0.hashValue) { Array($0) } } }
 }
 
 /// Chooses the objects of a table for a state snapshot, or for one round of the comparison.

@@ -1,5 +1,3 @@
-import DequeModule
-import Placement
 package import PoolModel
 
 /// The result of applying one entry.
@@ -13,10 +11,7 @@ extension PoolState {
     /// Skips an entry that belongs to Raft itself.
     ///
     /// - Precondition: `index` follows the applied index.
-    package mutating func skip(to index: LogIndex) {
-        precondition(index == appliedIndex.next, "entry \(index) was applied after \(appliedIndex)")
-        appliedIndex = index
-    }
+    package mutating func skip(to index: LogIndex) { context.begin(nil, at: index) }
 
     /// Checks the permission for a committed command, validates the command and carries it out.
     ///
@@ -24,220 +19,161 @@ extension PoolState {
     ///
     /// - Precondition: `index` follows the applied index.
     package mutating func apply(_ entry: PoolEntry, at index: LogIndex) -> AppliedOutcome {
-        precondition(index == appliedIndex.next, "entry \(index) was applied after \(appliedIndex)")
-        appliedIndex = index
-        poolTime = max(poolTime, entry.proposedAt)
-        eventOrdinal = 0
-        if let answered = answeredRequest(entry) { return AppliedOutcome(outcome: answered) }
-        let outcome = answeredKey(entry) ?? perform(entry)
-        keep(outcome, of: entry)
+        context.begin(entry, at: index)
+        defer { context.end() }
+        if let answered = ledger.answeredRequest(entry, serverTable) { return AppliedOutcome(outcome: answered) }
+        let outcome = ledger.answeredKey(entry, at: poolTime) ?? perform(entry)
+        ledger.keep(outcome, of: entry, serverTable, at: poolTime)
         return AppliedOutcome(outcome: outcome)
     }
 
     private mutating func perform(_ entry: PoolEntry) -> CommandOutcome {
         do {
-            try authorise(entry)
+            try Authorisation.check(entry, in: self)
             try checkExpectation(entry)
-            return .done(try dispatch(entry))
+            return .done(try dispatch(entry.command))
         } catch {
             return .refused(error.refusal)
         }
     }
 
-    private mutating func dispatch(_ entry: PoolEntry) throws(Refused) -> CommandResult {
-        switch entry.command {
-        case .machine(let machine, let request): try carryOut(request, on: try number(of: machine), entry)
-        case .server(let server, .maintenance(let isOn)): try changeMaintenance(try number(of: server), isOn, entry)
-        case .server(let server, .declareDead(let session)): try declareDead(try number(of: server), session, entry)
-        case .server(let server, .remove): try remove(try number(of: server), entry)
-        case .rule(let rule, .change(let change)): try changeRule(try number(of: rule), change, entry)
-        case .rule(let rule, .delete): try deleteRule(try number(of: rule), entry)
-        case .account(let account, let request): try carryOut(request, on: try number(of: account), entry)
-        case .group(let group, let request): try carryOut(request, on: try number(of: group), entry)
-        case .createMachine(let definition): try create(definition, entry)
-        case .createRule(let definition): try createRule(definition, entry)
-        case .createAccount(let definition): try createAccount(definition, entry)
-        case .createGroup(let definition): try createGroup(definition, entry)
-        case .cancelTask(let task): try cancel(task, entry)
-        case .createPool(let foundation): try createPool(foundation, entry)
-        case .raiseFormat(let version): try raiseFormat(version, entry)
-        case .recoverPool(let lost): try recover(without: lost, entry)
-        case .changeSettings(let change): try changeSettings(change, entry)
-        case .hello(let hello): try openSession(hello, entry)
-        case .released(let server, let session): try release(server, session, entry)
-        case .sessionBlocked(let server, let session, let blockedReason): try blockSession(server, session, blockedReason, entry)
-        case .serverFacts(let server, let session, let facts): try changeFacts(server, session, facts, entry)
-        case .unmanagedDomains(let server, let session, let unmanagedDomains):
-            try changeUnmanagedDomains(server, session, unmanagedDomains, entry)
-        case .reachability(let server, let session, let isReachable): try changeReachability(server, session, isReachable, entry)
+    private mutating func dispatch(_ command: PoolCommand) throws(Refused) -> CommandResult {
+        switch command {
+        case .machine(let machine, let request): try carryOut(request, on: try machines.number(of: machine))
+        case .createMachine(let definition): try create(definition)
+        case .cancelTask(let task): try cancel(task)
         case .observed(let machine, let server, let session, let epoch, let observation):
-            try observe(machine, server, session, epoch, observation, entry)
+            try machines.observe(machine, server, session, epoch, observation, serverTable, &context)
         case .migrationReported(let machine, let server, let session, let epoch, let word):
-            try reportMigration(of: machine, server, session, epoch, word, entry)
+            try reportMigration(of: machine, server, session, epoch, word)
         case .leftoverGone(let machine, let server, let session, let epoch):
-            try forgetLeftover(of: machine, server, session, epoch, entry)
+            try machines.forgetLeftover(of: machine, server, session, epoch, serverTable, &context)
         case .savedStateRemoved(let machine, let server, let session, let epoch, let failure):
-            try removedSavedState(of: machine, server, session, epoch, failure: failure, entry)
-        case .addRepository(let definition): try addRepository(definition, entry)
-        case .repository(let repository, let request): try carryOut(request, on: repository, entry)
-        case .createVolume(let definition): try createVolume(definition, entry)
-        case .volume(let volume, let request): try carryOut(request, on: volume, entry)
-        case .createTemplate(let definition): try createTemplate(definition, entry)
-        case .template(let template, let request): try carryOut(request, on: template, entry)
-        case .storageReported(let job, let server, let session, let attempt, let result):
-            try reportStorage(job, server, session, attempt, result, entry)
+            try machines.removedSavedState(of: machine, server, session, epoch, failure: failure, serverTable, &context)
         case .disksResolved(let machine, let server, let claims): try claim(claims, of: machine, on: server)
-        case .rotateAuthority: rotateAuthority(entry)
-        case .setCertificate(let certificate): try setCertificate(certificate, entry)
-        case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index, entry)
-        case .createToken(let token): try createToken(token, entry)
-        case .revokeToken(let token): try revokeToken(token, entry)
-        case .join(let request): try join(request, entry)
+
+        case .server(let server, .maintenance(let isOn)): try changeMaintenance(try serverTable.number(of: server), isOn)
+        case .server(let server, .declareDead(let session)): try declareDead(try serverTable.number(of: server), session)
+        case .server(let server, .remove): try remove(try serverTable.number(of: server))
+        case .hello(let hello): try openSession(hello)
+        case .released(let server, let session): try release(server, session)
+        case .sessionBlocked(let server, let session, let blockedReason): try blockSession(server, session, blockedReason)
+        case .serverFacts(let server, let session, let facts): try changeFacts(server, session, facts)
+        case .unmanagedDomains(let server, let session, let domains): try changeUnmanagedDomains(server, session, domains)
+        case .reachability(let server, let session, let isReachable): try changeReachability(server, session, isReachable)
+        case .createToken(let token): try joinTokens.createToken(token, &context)
+        case .revokeToken(let token): try joinTokens.revokeToken(token, &context)
+        case .join(let request): try join(request)
+
+        case .createRule(let definition):
+            try ruleTable.createRule(definition, seenBy: visibility(of: context.principal), &machines, &context)
+        case .rule(let rule, .change(let change)):
+            try ruleTable.changeRule(try ruleTable.number(of: rule), change, seenBy: visibility(of: context.principal), &machines, &context)
+        case .rule(let rule, .delete): try ruleTable.deleteRule(try ruleTable.number(of: rule), &machines, &context)
+
+        case .createAccount(let definition): try accountTable.createAccount(definition, &context)
+        case .account(let account, let request): try carryOut(request, on: try accountTable.existing(account))
+        case .createGroup(let definition): try accountTable.createGroup(definition, &context)
+        case .group(let group, let request): try accountTable.carryOut(request, on: group, machines, storage, &context)
+
+        case .addRepository(let definition): try storage.addRepository(definition, surroundings, &context)
+        case .repository(let repository, let request): try storage.carryOut(request, on: repository, surroundings, &context)
+        case .createVolume(let definition): try createVolume(definition)
+        case .volume(let volume, let request): try storage.carryOut(request, on: volume, surroundings, &context)
+        case .createTemplate(let definition): try createTemplate(definition)
+        case .template(let template, let request): try storage.carryOut(request, on: template, surroundings, &context)
+        case .storageReported(let job, let server, let session, let attempt, let result):
+            try reportStorage(job, server, session, attempt, result)
+
+        case .createPool(let foundation): try createPool(foundation)
+        case .raiseFormat(let version): try raiseFormat(version)
+        case .recoverPool(let lost): try recover(without: lost)
+        case .changeSettings(let change): try changeSettings(change)
+        case .rotateAuthority: rotateAuthority()
+        case .setCertificate(let certificate): try setCertificate(certificate)
+        case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index)
         }
     }
 
-    private mutating func carryOut(
-        _ request: MachineRequest, on id: VirtualMachineID, _ entry: PoolEntry
+    // MARK: Accounts
+
+    private mutating func carryOut(_ request: AccountRequest, on account: Account) throws(Refused) -> CommandResult {
+        try accountTable.carryOut(request, on: account, &context)
+        switch request {
+        case .revoke:
+            joinTokens.forgetUnused(of: account)
+            // Without this, the machines would name an account that nobody can look up.
+            machines.disown(by: account.id, in: nil, at: appliedIndex)
+        case .setLocked(true): joinTokens.forgetUnused(of: account)
+        case .setRole(let role, _) where role != .administrator: joinTokens.forgetUnused(of: account)
+        case .setGroups:
+            // As their owner, the account could still use its objects in the groups that it has left.
+            let left = account.groups.filter { accounts[account.id]?.groups.contains($0) == false }
+            guard !left.isEmpty else { break }
+            machines.disown(by: account.id, in: left, at: appliedIndex)
+            storage.disown(by: account.id, in: left, at: appliedIndex)
+        default: break
+        }
+        return .none
+    }
+
+    // MARK: Storage
+
+    var surroundings: StorageSurroundings { StorageSurroundings(servers: serverTable, machines: machines, accounts: accountTable) }
+
+    private mutating func createVolume(_ definition: VolumeDefinition) throws(Refused) -> CommandResult {
+        let plan = try VolumePlanner(self).plan(single: definition)
+        return storage.createVolume(plan, surroundings, &context)
+    }
+
+    private mutating func createTemplate(_ definition: TemplateDefinition) throws(Refused) -> CommandResult {
+        let (plan, owners) = try VolumePlanner(self).plan(template: definition)
+        return storage.createTemplate(definition, plan, owners, surroundings, &context)
+    }
+
+    private mutating func reportStorage(
+        _ job: TaskID, _ server: ServerID, _ session: SessionNumber, _ attempt: Int, _ result: StorageOperationResult
     ) throws(Refused) -> CommandResult {
-        try requireUnlocked(id, for: request)
-        return switch request {
-        case .start: try start(id, entry)
-        case .stop(let mode): try stop(id, mode, entry)
-        case .reboot(let mode): try reboot(id, mode, entry)
-        case .pause: try pause(id, entry)
-        case .unpause: try unpause(id, entry)
-        case .suspend: try suspend(id, entry)
-        case .resume: try resume(id, entry)
-        case .migrate(let wish): try migrate(id, wish, entry)
-        case .change(let change): try self.change(id, change, entry)
-        case .changeDevice(let change): try changeDevice(id, change, entry)
-        case .putTag(let key, let value): try putTag(id, key, value, entry)
-        case .deleteTag(let key): try deleteTag(id, key, entry)
-        case .openConsole(let epoch, let kind): try openConsole(id, epoch, kind, entry)
-        case .resetStatus: try resetStatus(id, entry)
-        case .lock(let isOn): try changeLock(id, isOn, entry)
-        case .assign(let owner, let group): try assign(id, owner: owner, group: group, entry)
-        case .delete(let withDisks): try delete(id, withDisks: withDisks, entry)
-        }
+        let deleted: Volume? = if case .delete(let id)? = storageJobs[job]?.subject { volumes[id] } else { nil }
+        try storage.reportStorage(job, server, session, attempt, result, surroundings, &context)
+        if let deleted, case .done(let findings) = result, !findings.isFileKept { accountTable.addToBin(deleted, context) }
+        return .none
     }
 
-    // MARK: Applied once
+    // MARK: Versions
 
-    /// Returns the outcome of a forwarded write that was applied before, or that must not be applied any more.
-    private mutating func answeredRequest(_ entry: PoolEntry) -> CommandOutcome? {
-        guard let request = entry.request else { return nil }
-        guard let server = servers[request.member], !server.isRemoved, server.isSessionOpen, server.session == request.session else {
-            return .refused(
-                PoolRefusal(
-                    .staleSession, .requestOfEndedSession))
-        }
-        var history = requests[request.member] ?? RequestHistory()
-        if request.sequence < history.firstOutstanding {
-            return .refused(
-                PoolRefusal(
-                    .alreadyAnswered, .resultForgotten))
-        }
-        // Limits the step, so that one entry cannot use up the numbers of a member.
-        guard request.sequence - history.firstOutstanding < PoolLimits.requestStep else {
-            return .refused(
-                PoolRefusal(
-                    .tooManyRequests, .requestNumberInvalid))
-        }
-        if let outcome = history.outcomes[request.sequence] { return outcome }
-        // Removes the history from the dictionary first. Otherwise `forget` would change a copy.
-        requests[request.member] = nil
-        history.forget(below: min(request.firstOutstanding, request.sequence))
-        requests[request.member] = history
-        // Only the entry's own numbers count here. If the stored outcomes counted, an entry could be refused now and applied when it is
-        // repeated.
-        guard request.sequence >= request.firstOutstanding,
-            request.sequence - request.firstOutstanding >= UInt64(PoolLimits.requestsPerMember)
-        else { return nil }
-        return .refused(
-            PoolRefusal(.tooManyRequests, .serverTooBusy))
-    }
-
-    /// Returns the outcome of an earlier client request with the same key.
-    private mutating func answeredKey(_ entry: PoolEntry) -> CommandOutcome? {
-        guard let idempotency = entry.idempotency else { return nil }
-        self.idempotency.expire(at: poolTime)
-        let slot = IdempotencySlot(principal: entry.principal.withoutToken, key: idempotency.key)
-        if let kept = self.idempotency[slot] {
-            if kept.request == idempotency.request { return kept.outcome }
-            return .refused(
-                PoolRefusal(
-                    .idempotencyKeyReused, .keyUsedForOtherRequest))
-        }
-        // After a clock was ahead, pool time stands still, and all later keys seem new.
-        let isStandingStill = poolTime.milliseconds - PoolLimits.leastIdempotencyMilliseconds > entry.proposedAt.milliseconds
-        guard self.idempotency.makeRoom(for: slot.principal, at: poolTime, isStandingStill: isStandingStill) else {
-            return .refused(
-                PoolRefusal(
-                    .tooManyRequests, .tooManyKeys(limit: PoolLimits.idempotencyKeys)))
-        }
-        return nil
-    }
-
-    private mutating func keep(_ outcome: CommandOutcome, of entry: PoolEntry) {
-        if let request = entry.request, servers[request.member]?.isRemoved == false {
-            requests[request.member, default: RequestHistory()].outcomes[request.sequence] = outcome
-        }
-        guard let key = entry.idempotency else { return }
-
-        if case .refused(let refusal) = outcome {
-            // Up to 100,000 answers are stored, so each must be short.
-
-            switch refusal.type {
-            // A client that is not allowed to write must not fill the table for the others.
-            case .idempotencyKeyReused, .tooManyRequests, .notAllowed, .noPool: return
-            default: break
-            }
-        }
-        let kept = KeptIdempotencyKey(
-            principal: entry.principal.withoutToken, key: key.key, request: key.request, outcome: outcome,
-            expiresAt: PoolTime(milliseconds: poolTime.milliseconds + PoolLimits.idempotencyLifetimeMilliseconds))
-        idempotency.keep(kept)
-    }
-
-    // MARK: Events
-
-    /// Adds an event, which people can read with `ovm event ls`.
+    /// The index of the last change of the object that a command changes: a machine, server, task, rule, account, group,
+    /// repository, volume or template, or the settings.
     ///
-    /// - Parameters:
-    ///   - machine: the virtual machine that the event is about. Needed only if `object` is not the machine's present name.
-    ///   - requester: the principal that asked for this earlier. Nil if the entry's own principal did.
-    mutating func note(
-        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ message: Message,
-        _ machine: VirtualMachine? = nil, for requester: Principal? = nil
-    ) {
-        let named = objectKind == .machine ? VirtualMachineName(object).flatMap { self.machine(named: $0) } : nil
-        let subject = (machine ?? named).map { EventSubject($0) }
-        note(entry, objectKind, object, kind, message, subject, for: requester)
+    /// - Returns: nil if the object does not exist, or if the command changes nothing that has a version.
+    package func version(changedBy command: PoolCommand) -> LogIndex? {
+        switch command {
+        case .machine(_, .openConsole): nil
+        case .machine(let machine, _): self.machine(machine)?.changedAt
+        case .server(let server, _): member(server)?.changedAt
+        case .changeSettings: pool == nil ? nil : settings.changedAt
+        case .cancelTask(let task): tasks[task]?.changedAt
+        case .rule(.numbered(let rule), _): rules[rule]?.changedAt
+        case .rule(.named(let name), _): rule(named: name)?.changedAt
+        case .account(.numbered(let account), _): accounts[account]?.changedAt
+        case .account(.named(let name), _): account(named: name)?.changedAt
+        case .group(.numbered(let group), _): groups[group]?.changedAt
+        case .group(.named(let name), _): group(named: name)?.changedAt
+        case .repository(let repository, _): self.repository(repository)?.changedAt
+        case .volume(let volume, _): self.volume(volume)?.changedAt
+        case .template(let template, _): self.template(template)?.changedAt
+        default: nil
+        }
     }
 
-    /// Adds an event about a volume, a template, or a task about one of them.
-    mutating func note(
-        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ message: Message,
-        _ owners: ObjectOwners?
-    ) {
-        note(entry, objectKind, object, kind, message, owners.map { EventSubject(machine: nil, owner: $0.owner, group: $0.group) })
-    }
-
-    mutating func note(_ entry: PoolEntry, _ volume: Volume, _ kind: PoolEventKind, _ message: Message) {
-        note(entry, .volume, volume.name.text, kind, message, volume.owners)
-    }
-
-    mutating func note(
-        _ entry: PoolEntry, _ objectKind: PoolObjectKind, _ object: String, _ kind: PoolEventKind, _ message: Message,
-        _ subject: EventSubject?,
-        for requester: Principal? = nil
-    ) {
-        events.append(
-            PoolEvent(
-                index: appliedIndex, ordinal: eventOrdinal, time: poolTime, principal: requester ?? entry.principal,
-                reason: entry.reason,
-                objectKind: objectKind.rawValue, object: object, kind: kind.rawValue, message: message.bounded, subject: subject),
-            reportedBy: entry.principal)
-        eventOrdinal += 1
+    /// Refuses an entry whose caller has not seen the newest change. This is certain only here, where the entry is applied.
+    func checkExpectation(_ entry: PoolEntry) throws(Refused) {
+        guard let expected = entry.expected else { return }
+        let version = version(changedBy: entry.command)
+        guard version != expected else { return }
+        guard let version else {
+            throw Refused(.changedMeanwhile, .objectDeletedMeanwhile)
+        }
+        throw Refused(.changedMeanwhile, .objectChangedMeanwhile(expected: expected, version: version))
     }
 }

@@ -1,8 +1,8 @@
-import MachineLifecycle
 import PoolModel
 
+// The commands about the pool itself: its founding, its format, its settings and its certificates.
 extension PoolState {
-    mutating func createPool(_ foundation: PoolFoundation, _ entry: PoolEntry) throws(Refused) -> CommandResult {
+    mutating func createPool(_ foundation: PoolFoundation) throws(Refused) -> CommandResult {
         guard pool == nil else { throw Refused(.poolExists, .poolAlreadyExists) }
         guard NameRule.accepts(foundation.name, longest: 63) else {
             throw Refused(.invalidValue, .poolNameInvalid)
@@ -14,158 +14,105 @@ extension PoolState {
             throw Refused(.invalidValue, .firstAccountNotAdministrator)
         }
         pool = PoolSummary(pool: foundation.pool, name: foundation.name, authority: foundation.authority)
-        let server = add(foundation.founder)
-        store(newAccount(foundation.account, groups: []))
-        note(entry, .pool, foundation.name, .poolCreated, .poolWasCreated(pool: foundation.name, server: foundation.founder.name))
+        let server = serverTable.add(foundation.founder, context)
+        let account = accountTable.newAccount(foundation.account, groups: [], context)
+        accountTable.store(account)
+        context.note(.pool, foundation.name, .poolCreated, .poolWasCreated(pool: foundation.name, server: foundation.founder.name))
         return .server(server)
     }
 
-    mutating func raiseFormat(_ version: Int, _ entry: PoolEntry) throws(Refused) -> CommandResult {
+    mutating func raiseFormat(_ version: Int) throws(Refused) -> CommandResult {
         guard version > formatVersion else {
             throw Refused(.formatNotRaised, .formatAlreadyUsed(version: formatVersion))
         }
         let unready = activeServers.filter { $0.formatVersion < version }
-        guard unready.isEmpty else { throw Self.unsupported(format: version, by: unready) }
+        guard unready.isEmpty else { throw Refused.unsupported(format: version, by: unready) }
         formatVersion = version
-        note(entry, .pool, pool?.name ?? "", .formatRaised, .formatWasRaised(version: version))
+        context.note(.pool, pool?.name ?? "", .formatRaised, .formatWasRaised(version: version))
         return .none
     }
 
-    static func unsupported(format version: Int, by servers: [Server]) -> Refused {
-        Refused(.formatNotRaised, .formatNotSupported(version: version, servers: servers.map(\.name)))
-    }
-
     /// Records that an operator started the pool again on one server. The servers that were left out must join again.
-    mutating func recover(without lost: [ServerID], _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        guard case .master(let survivor) = entry.principal else { return .none }
+    mutating func recover(without lost: [ServerID]) throws(Refused) -> CommandResult {
+        guard case .master(let survivor) = context.principal else { return .none }
         let left = lost.compactMap { servers[$0] }.filter { !$0.isRemoved && $0.id != survivor }
         let names = left.map(\.name).sorted().map(\.text)
 
-        note(
-            entry, .pool, pool?.name ?? "", .poolRecovered,
+        context.note(
+            .pool, pool?.name ?? "", .poolRecovered,
             .poolWasRecovered(
                 server: servers[survivor]?.name.text ?? survivor.description, lost: Array(names.prefix(10)), rest: max(0, names.count - 10))
         )
-        for server in left {
-            servers[server.id]?.leaveOut()
-            servers[server.id]?.blockedReason = nil
-        }
-        for server in left { lose(server, entry) }
+        for server in left { serverTable.leaveOut(server.id) }
+        for server in left { lose(server) }
         if !settings.voters.isEmpty { (settings.voters, settings.changedAt) = ([], appliedIndex) }
         return .none
     }
 
-    mutating func changeSettings(_ change: PoolSettingsChange, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        try check(change)
-        let voters = try change.voters.map { (references) throws(Refused) in try self.voters(references) }
-        if change.correctsTime { correctTime(entry) }
-        let former = settings
-        settings.voters = voters ?? former.voters
-        settings.overcommitRatio = change.overcommitRatio ?? former.overcommitRatio
-        settings.voterLimit = change.voterLimit ?? former.voterLimit
-        settings.voterReplacement = change.voterReplacement ?? former.voterReplacement
-        settings.allowedDiskPaths = Self.paths(
-            former.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
-        guard settings != former else { return .none }
+    mutating func changeSettings(_ change: PoolSettingsChange) throws(Refused) -> CommandResult {
+        let (former, approved) = (settings, try SettingsReview(self).approve(change))
+        if change.correctsTime { correctTime() }
+        guard approved != former else { return .none }
+        settings = approved
         settings.changedAt = appliedIndex
-        noteSettings(changedFrom: former, entry)
+        let changes = SettingsReview(self).changes(since: former)
+        for change in changes { context.note(.pool, pool?.name ?? "", .settingChanged, change) }
         return .none
     }
 
-    private func voters(_ references: [MemberReference]) throws(Refused) -> [ServerID] {
-        var chosen: Set<ServerID> = []
-        for reference in references.prefix(PoolLimits.servers) {
-            let server = try activeServer(try number(of: reference))
-            guard directory[server.id].isHeard else {
-                throw Refused(.invalidValue, .voterNotConnected(server: server.name))
-            }
-            chosen.insert(server.id)
-        }
-        guard references.isEmpty || chosen.count == references.count && PoolLimits.voterLimits.contains(chosen.count) else {
-            throw Refused(.invalidValue, .votersInvalid)
-        }
-        return chosen.sorted()
+    /// Sets the pool's time back to that of the entry, if a wrong clock had put it ahead. The master takes the time of this entry from the
+    /// clocks of a majority.
+    ///
+    /// Tokens, accounts and idempotency keys that were created in the wrong time would live too long. Their lifetimes begin again now. The
+    /// times of events and tasks stay as they were noted.
+    private mutating func correctTime() {
+        let ahead = (poolTime.milliseconds - context.proposedAt.milliseconds) / 1_000
+        guard ahead > 0 else { return }
+        context.correctTime()
+        joinTokens.limitExpiry(at: poolTime)
+        accountTable.limitExpiry(context)
+        ledger.limitExpiry(at: poolTime)
+        context.note(.pool, pool?.name ?? "", .timeCorrected, .poolClockCorrected(seconds: ahead))
     }
 
-    private static func paths(_ former: [String], adding added: [String], removing removed: [String]) -> [String] {
-        let removed = Set(removed.map { StoragePath.normalized($0) })
-        let kept = Set(former).subtracting(removed).union(added.map { StoragePath.normalized($0) })
-        return kept.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    /// Lets the pool choose its voters again, if an administrator had chosen this server.
+    mutating func endChoice(ofVoter id: ServerID, isDead: Bool) {
+        guard settings.voters.contains(id) else { return }
+        (settings.voters, settings.changedAt) = ([], appliedIndex)
+        context.note(.pool, pool?.name ?? "", .settingChanged, .chosenVoterGone(dead: isDead))
     }
 
-    /// The folders of the system. A user who may name a file there as a disk is root on the server.
-    private static let systemFolders: Set<String> = [
-        "/", "/boot", "/dev", "/etc", "/home", "/lib", "/proc", "/root", "/run", "/sys", "/usr", "/var", "/var/lib", "/var/lib/ovm",
-    ]
+    // MARK: Certificates
 
-    private func checkAllowedDiskPaths(_ change: PoolSettingsChange) throws(Refused) {
-        for path in change.allowedDiskPaths + change.disallowedDiskPaths {
-            guard StoragePath.isAbsolute(path), !StoragePath.climbs(path), path.utf8.count <= PoolLimits.pathBytes else {
-                throw Refused(.invalidValue, .allowedPathInvalid(limit: PoolLimits.pathBytes))
-            }
-        }
-        if let folder = change.allowedDiskPaths.map({ StoragePath.normalized($0) }).first(where: Self.systemFolders.contains) {
-            throw Refused(.invalidValue, .systemFolderNotAllowed(folder: folder))
-        }
-        let count = change.allowedDiskPaths.count + change.disallowedDiskPaths.count
-        let present = Self.paths(settings.allowedDiskPaths, adding: change.allowedDiskPaths, removing: change.disallowedDiskPaths)
-        for path in change.disallowedDiskPaths { try requireReleased(StoragePath.normalized(path), remaining: present) }
-        guard max(count, present.count) <= PoolLimits.allowedDiskPaths else {
-            throw Refused(.invalidValue, .tooManyAllowedPaths(limit: PoolLimits.allowedDiskPaths))
-        }
+    mutating func rotateAuthority() -> CommandResult {
+        authority.wantedSince = appliedIndex
+        context.note(.pool, pool?.name ?? "", .authorityWanted, .authorityBeingReplaced)
+        return .none
     }
 
-    /// Without this refusal, a wrong path would look like success, and the real folder would stay open.
-    private func requireReleased(_ path: String, remaining: [String]) throws(Refused) {
-        guard !settings.allowedDiskPaths.contains(path) else { return }
-        guard let folder = settings.allowedDiskPaths.first(where: { remaining.contains($0) && StoragePath.isBelow(path, $0) }) else {
-            throw Refused(.invalidValue, .pathIsNotAllowed(path: path))
+    mutating func setCertificate(_ certificate: WebCertificate?) throws(Refused) -> CommandResult {
+        guard certificate != authority.web else { return .none }
+        if let certificate, ![certificate.chain, certificate.privateKey].allSatisfy({ WebCertificate.bytes.contains($0.count) }) {
+            throw Refused(.invalidValue, .certificateSizeInvalid)
         }
-        throw Refused(.invalidValue, .pathInsideAllowedFolder(path: path, folder: folder))
+        authority.web = certificate
+        let message: Message = certificate.map { Message.webCertificateSet(names: $0.names) } ?? .webCertificateRemoved
+        context.note(.pool, pool?.name ?? "", .settingChanged, message)
+        return .none
     }
 
-    private func check(_ change: PoolSettingsChange) throws(Refused) {
-        try checkAllowedDiskPaths(change)
-        if let ratio = change.overcommitRatio, !PoolLimits.overcommitRatio.contains(ratio) {
-            throw Refused(.invalidValue, .overcommitRatioOutOfRange(ratio: ratio))
+    /// Replaces the authority, and deletes unused join tokens. They name the former authority, whose key a removed server may have.
+    mutating func replaceAuthority(_ next: PoolAuthority, asOf index: LogIndex) throws(Refused) -> CommandResult {
+        guard [next.certificate, next.privateKey].allSatisfy({ PoolLimits.authorityBytes.contains($0.count) }) else {
+            throw Refused(.invalidValue, .authoritySizeInvalid(certificateBytes: next.certificate.count, keyBytes: next.privateKey.count))
         }
-        if let limit = change.voterLimit, !PoolLimits.voterLimits.contains(limit) {
-            throw Refused(.invalidValue, .voterLimitInvalid(limit: limit))
-        }
-        if let time = change.voterReplacement {
-            let seconds = time.components.seconds
-            guard time == .seconds(seconds), PoolLimits.voterReplacementSeconds.contains(Int(seconds)) else {
-                throw Refused(.invalidValue, .voterReplacementOutOfRange)
-            }
-        }
-    }
-
-    private mutating func noteSettings(changedFrom former: PoolSettings, _ entry: PoolEntry) {
-        var changes: [Message] = []
-        if settings.voters != former.voters {
-            let names = settings.voters.map { directory[$0].name }
-            changes.append(settings.voters.isEmpty ? .votersChosenByPool : .votersChosen(servers: names))
-        }
-        if settings.overcommitRatio != former.overcommitRatio {
-            changes.append(.overcommitRatioChanged(former: former.overcommitRatio, ratio: settings.overcommitRatio))
-        }
-        if settings.voterLimit != former.voterLimit {
-            changes.append(.voterLimitChanged(former: former.voterLimit, limit: settings.voterLimit))
-        }
-        if settings.voterReplacement != former.voterReplacement {
-            let (now, before) = (settings.voterReplacement.components.seconds, former.voterReplacement.components.seconds)
-            changes.append(.voterReplacementChanged(former: before, seconds: now))
-        }
-        for path in settings.allowedDiskPaths where !former.allowedDiskPaths.contains(path) {
-            changes.append(.diskPathAllowed(path: path))
-        }
-        for path in former.allowedDiskPaths where !settings.allowedDiskPaths.contains(path) {
-            if settings.allowedDiskPaths.contains(where: { StoragePath.isBelow(path, $0) }) {
-                changes.append(.diskPathStillCovered(path: path))
-                continue
-            }
-            changes.append(.diskPathDisallowed(path: path))
-        }
-        for change in changes { note(entry, .pool, pool?.name ?? "", .settingChanged, change) }
+        // The master may have proposed a second authority before the first one was applied.
+        guard let pool, let wanted = authority.wantedSince else { return .none }
+        self.pool = PoolSummary(pool: pool.pool, name: pool.name, authority: next.key)
+        authority.current = next
+        if wanted <= index { authority.wantedSince = nil }
+        joinTokens.forgetUnused()
+        context.note(.pool, pool.name, .authorityReplaced, .authorityWasReplaced)
+        return .none
     }
 }

@@ -1,284 +1,185 @@
 import MachineLifecycle
+import Placement
 import PoolModel
 
+// The commands about a server that also change its machines, its storage jobs or the pool.
 extension PoolState {
-    /// Adds a new server under the next number.
-    mutating func add(_ new: NewServer) -> ServerID {
-        let id = ServerID(nextServer)
-        nextServer += 1
-        var server = Server(id: id, new)
-        server.joinedAt = poolTime
-        server.changedAt = appliedIndex
-        servers[id] = server
-        membersChangedAt = appliedIndex
-        return id
-    }
-
-    func activeServer(_ id: ServerID) throws(Refused) -> Server {
-        guard let server = servers[id], !server.isRemoved else {
-            throw Refused(.serverNotFound, .serverIsGone)
-        }
-        return server
-    }
-
-    /// Returns the server if `session` is its current session and open. Reports from any other session are refused.
-    func server(_ id: ServerID, in session: SessionNumber) throws(Refused) -> Server {
-        let server = try activeServer(id)
-        guard server.session == session, server.isSessionOpen else {
-            throw Refused(.staleSession, .reportOfEarlierSession(server: server.name))
-        }
-        return server
-    }
-
     // MARK: Sessions
 
-    mutating func openSession(_ hello: ServerHello, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        var server = try activeServer(hello.server)
-        guard server.storage == hello.storage, !server.mustJoinAgain else {
-            throw Refused(.serverStorageChanged, .dataDirectoryChanged(server: server.name))
-        }
-        guard server.mayRun(on: hello.hardware) else {
-            throw Refused(.serverHardwareChanged, server.refusal(ofHardware: hello.hardware))
-        }
-        if server.run == hello.run, server.session == hello.session, server.isSessionOpen { return .none }
-        guard death(ofBoot: hello.boot) == nil else { throw Refused(.serverDeclaredDead, server.refusalOfDeadBoot) }
-        // The agent was replaced by an older one while the format was raised. It ends when it applies that entry.
-        guard hello.formatVersion >= formatVersion else { throw Self.unsupported(format: formatVersion, by: [server]) }
-        guard hello.session == server.session.next else {
-            throw Refused(.staleSession, .helloOutdated(server: server.name))
-        }
-        try checkFacts(hello.facts, agentVersion: hello.agentVersion)
-        try checkUnmanagedDomains(hello.unmanagedDomains)
-        if let addresses = hello.addresses { try check(addresses) }
-        let former = overcommittedMemory(on: server.id)
-        let formerFacts = server.facts
-        let wasBooted = server.boot != nil && server.boot != hello.boot
-        server.session = hello.session
-        server.isSessionOpen = true
-        server.blockedReason = nil
-        server.death = nil
-        server.boot = hello.boot
-        server.run = hello.run
-        endMigrations(
-            with: server, event: wasBooted ? .rebootedDuringMigration : .restartedAgentDuringMigration, wasBooted: wasBooted, entry)
-        let isBoundNow = server.hardware == nil && hello.hardware != nil
-        server.hardware = server.hardware ?? hello.hardware
-        server.facts = hello.facts
-        server.formatVersion = hello.formatVersion
-        server.agentVersion = hello.agentVersion
-        if let new = hello.addresses, new != ServerAddresses(peer: server.peerAddress, query: server.apiAddress) {
-            (server.peerAddress, server.apiAddress, membersChangedAt) = (new.peer, new.query, appliedIndex)
-            note(
-                entry, .server, server.name.text, .serverFacts,
-                .serverMoved(server: server.name, peerAddress: new.peer, apiAddress: new.query))
-        }
-        server.isReachable = true
-        server.changedAt = appliedIndex
-        servers[server.id] = server
-        requests[server.id] = RequestHistory()
-        note(entry, .server, server.name.text, .sessionOpened, .agentConnected(wasBooted: wasBooted, server: server.name))
-        if isBoundNow, let hardware = server.hardware {
-            note(entry, .server, server.name.text, .serverHardwareBound, .hardwareRecorded(server: server.name, hardware: hardware))
-        }
+    mutating func openSession(_ hello: ServerHello) throws(Refused) -> CommandResult {
+        guard let former = try serverTable.admit(hello, formatVersion: formatVersion) else { return .none }
+        let missing = overcommittedMemory(on: former.id)
+        let wasBooted = former.boot != nil && former.boot != hello.boot
+        let event: Message = wasBooted ? .rebootedDuringMigration : .restartedAgentDuringMigration
+        machines.endMigrations(with: former, event: event, wasBooted: wasBooted, serverTable, &context)
+        let server = serverTable.open(hello, of: former, wasBooted: wasBooted, &context)
+        ledger.beginSession(of: server.id)
         // A new boot proves that all domains of the former boot are gone.
-        if wasBooted { endPlacements(on: server.id, .wasPoweredOff, formerFacts: formerFacts, entry) }
+        if wasBooted { machines.endPlacements(on: server.id, .wasPoweredOff, formerFacts: former.facts, serverTable, &context) }
         // In the same boot, the unmanaged domains of the former session may still exist. The new session reports all of them soon.
         setUnmanagedDomains(
-            of: server.id, to: wasBooted ? hello.unmanagedDomains : Self.merged(server.unmanagedDomains, hello.unmanagedDomains), entry)
-        if overcommittedMemory(on: server.id) != former { noteFacts(of: server, hello.facts, former, entry) }
-        beginWaitingTasks(on: server, entry)
-        continueJobs(of: server.id)
-        assignWaitingJobs()
+            of: server.id, to: wasBooted ? hello.unmanagedDomains : ServerTable.merged(server.unmanagedDomains, hello.unmanagedDomains))
+        if overcommittedMemory(on: server.id) != missing { noteFacts(of: server, hello.facts, missing) }
+        beginWaitingTasks(on: server)
+        storage.continueJobs(of: server.id, surroundings, &context)
+        storage.assignWaitingJobs(surroundings, &context)
         return .none
     }
 
-    mutating func release(_ id: ServerID, _ session: SessionNumber, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        let server = try self.server(id, in: session)
-        endMigrations(with: server, event: .abortedMigration, wasBooted: false, entry)
-        servers[id]?.isSessionOpen = false
-        servers[id]?.changedAt = appliedIndex
-        note(entry, .server, server.name.text, .sessionReleased, .agentWasStopped(server: server.name))
-        for machine in machines(on: id).compactMap({ machines[$0] }) { commit(machine.taskInterrupted(directory), entry) }
-        moveJobs(from: id, entry)
+    mutating func release(_ id: ServerID, _ session: SessionNumber) throws(Refused) -> CommandResult {
+        let server = try serverTable.server(id, in: session)
+        machines.endMigrations(with: server, event: .abortedMigration, wasBooted: false, serverTable, &context)
+        serverTable.release(server, &context)
+        machines.commit(on: id, &context) { [directory] in $0.taskInterrupted(directory) }
+        storage.moveJobs(from: id, surroundings, &context)
         return .none
     }
 
-    mutating func blockSession(
-        _ id: ServerID, _ session: SessionNumber, _ blockedReason: Message, _ entry: PoolEntry
-    ) throws(Refused) -> CommandResult {
-        let server = try activeServer(id)
-        guard server.session == session else {
-            throw Refused(.staleSession, .reportOfEarlierSession(server: server.name))
-        }
+    mutating func blockSession(_ id: ServerID, _ session: SessionNumber, _ blockedReason: Message) throws(Refused) -> CommandResult {
+        let server = try serverTable.activeServer(id)
+        guard server.session == session else { throw Refused(.staleSession, .reportOfEarlierSession(server: server.name)) }
         let blockedReason = blockedReason.bounded
         guard server.isSessionOpen || server.blockedReason != blockedReason else { return .none }
-        if server.isSessionOpen { endMigrations(with: server, event: .restartedAgentDuringMigration, wasBooted: false, entry) }
-        servers[id]?.isSessionOpen = false
-        servers[id]?.blockedReason = blockedReason
-        servers[id]?.isReachable = true
-        servers[id]?.changedAt = appliedIndex
-        note(entry, .server, server.name.text, .sessionBlocked, .serverBlocked(server: server.name, cause: blockedReason))
-        moveJobs(from: id, entry)
+        if server.isSessionOpen {
+            machines.endMigrations(with: server, event: .restartedAgentDuringMigration, wasBooted: false, serverTable, &context)
+        }
+        serverTable.block(server, because: blockedReason, &context)
+        storage.moveJobs(from: id, surroundings, &context)
         return .none
     }
 
-    mutating func changeFacts(
-        _ id: ServerID, _ session: SessionNumber, _ facts: ServerFacts, _ entry: PoolEntry
-    ) throws(Refused) -> CommandResult {
-        let server = try self.server(id, in: session)
+    mutating func changeFacts(_ id: ServerID, _ session: SessionNumber, _ facts: ServerFacts) throws(Refused) -> CommandResult {
+        let server = try serverTable.server(id, in: session)
         guard server.facts != facts else { return .none }
-        try checkFacts(facts)
-        let former = overcommittedMemory(on: id)
-        storeFacts(facts, of: id, entry)
-        servers[id]?.changedAt = appliedIndex
+        try serverTable.checkFacts(facts)
+        let (missing, before) = (overcommittedMemory(on: id), serverTable)
+        serverTable.store(facts, of: id, at: appliedIndex)
+        storage.follow(facts, of: id, before: before, surroundings, &context)
         // The free space of a repository changes often, and has its own events.
         var others = server.facts
         others?.repositories = facts.repositories
         // The status of the pool shows the failed checks. An event about CPUs and memory would not explain them.
         others?.failedChecks = facts.failedChecks
-        if others != facts { noteFacts(of: server, facts, former, entry) }
-        assignWaitingJobs()
+        if others != facts { noteFacts(of: server, facts, missing) }
+        storage.assignWaitingJobs(surroundings, &context)
         return .none
     }
 
-    /// Limits the facts that a server reports. All servers store them, and must not run out of memory.
-    private func checkFacts(_ facts: ServerFacts, agentVersion: String = "") throws(Refused) {
-        let names =
-            facts.cards.map(\.name) + facts.bridges.flatMap { [$0.name] + $0.cards } + [facts.hypervisor, agentVersion]
-            + facts.storageRoots.compactMap(\.identity)
-        let paths = facts.storageRoots.map(\.path)
-        guard
-            facts.cards.count <= PoolLimits.cards, facts.bridges.count <= PoolLimits.bridges, paths.count <= PoolLimits.storageRoots,
-            facts.bridges.allSatisfy({ $0.cards.count <= PoolLimits.cards }),
-            names.allSatisfy({ $0.utf8.count <= PoolLimits.factBytes }), paths.allSatisfy({ $0.utf8.count <= PoolLimits.pathBytes }),
-            facts.repositories.count <= PoolLimits.repositories
-        else {
-            throw Refused(
-                .invalidValue,
-                .tooManyServerDevices(
-                    cards: PoolLimits.cards, bridges: PoolLimits.bridges, storageRoots: PoolLimits.storageRoots,
-                    nameBytes: PoolLimits.factBytes))
+    /// Adds an event with the server's resources. The event says whether they suffice for the reservations.
+    ///
+    /// - Parameter former: the missing memory before the change.
+    private mutating func noteFacts(of server: Server, _ facts: ServerFacts, _ former: Mebibytes) {
+        let reserved = reservations(on: server.id)
+        let missing = overcommittedMemory(on: server.id)
+        var parts = [Message.serverReportsFacts(server: server.name, processors: facts.processors, memory: facts.capacity) as Message]
+        if missing > .zero {
+            parts.append(.memoryOvercommitted(memory: reserved.memory, missing: missing))
+        } else if former > .zero {
+            parts.append(.memorySufficient)
         }
-        guard facts.failedChecks.isWellFormed else {
-            throw Refused(.invalidValue, .failedChecksInvalid)
+        if let time = facts.slowWriteTime {
+            parts.append(.slowWrites(milliseconds: time.wholeNanoseconds / 1_000_000))
         }
-        guard facts.listedBytes <= PoolLimits.factsBytes else {
-            throw Refused(.invalidValue, .factsTooLarge(bytes: facts.listedBytes, limit: PoolLimits.factsBytes))
-        }
+        context.note(
+            .server, server.name.text, .serverFacts,
+            .sequence(parts))
     }
 
-    mutating func changeReachability(
-        _ id: ServerID, _ session: SessionNumber, _ isReachable: Bool, _ entry: PoolEntry
-    ) throws(Refused) -> CommandResult {
+    mutating func changeReachability(_ id: ServerID, _ session: SessionNumber, _ isReachable: Bool) throws(Refused) -> CommandResult {
         // A blocked server has no open session, but it must not be declared dead while it answers.
         let blocked = servers[id].flatMap { $0.blockedReason != nil && $0.session == session ? $0 : nil }
-        let server = if let blocked { blocked } else { try self.server(id, in: session) }
+        let server = if let blocked { blocked } else { try serverTable.server(id, in: session) }
         guard server.isReachable != isReachable else { return .none }
         guard isReachable else {
-            lose(server, entry)
+            lose(server)
             return .none
         }
-        servers[id]?.isReachable = true
-        servers[id]?.changedAt = appliedIndex
-        note(entry, .server, server.name.text, .serverReachable, .serverIsReachable(server: server.name))
+        serverTable.setReachable(true, server, &context)
         guard server.isSessionOpen else { return .none }
-        beginWaitingTasks(on: server, entry)
-        explainJobs(of: id)
-        assignWaitingJobs()
+        beginWaitingTasks(on: server)
+        storage.explainJobs(of: id, surroundings, &context)
+        storage.assignWaitingJobs(surroundings, &context)
         return .none
     }
 
     /// Marks a server as unreachable. Its machines become Unknown.
-    mutating func lose(_ server: Server, _ entry: PoolEntry) {
-        servers[server.id]?.isReachable = false
-        servers[server.id]?.changedAt = appliedIndex
-        if server.isReachable { note(entry, .server, server.name.text, .serverLost, .serverIsUnreachable(server: server.name)) }
-        endMigrations(to: server, event: .becameUnreachable, entry)
-        for machine in machines(on: server.id).compactMap({ machines[$0] }) { commit(machine.serverLost(directory), entry) }
-        explainJobs(of: server.id)
+    mutating func lose(_ server: Server) {
+        serverTable.setReachable(false, server, &context)
+        machines.endMigrations(to: server, event: .becameUnreachable, serverTable, &context)
+        machines.commit(on: server.id, &context) { [directory] in $0.serverLost(directory) }
+        storage.explainJobs(of: server.id, surroundings, &context)
     }
 
     /// Begins the tasks that waited for the server. They can no longer be cancelled.
-    private mutating func beginWaitingTasks(on server: Server, _ entry: PoolEntry) {
-        for machine in machines(on: server.id).compactMap({ machines[$0] }) { commit(machine.serverHeard(directory), entry) }
+    private mutating func beginWaitingTasks(on server: Server) {
+        machines.commit(on: server.id, &context) { [directory] in $0.serverHeard(directory) }
+    }
+
+    /// Takes a server's report of all its unmanaged domains. These are domains of the pool's machines that no placement asks for.
+    mutating func changeUnmanagedDomains(_ id: ServerID, _ session: SessionNumber, _ domains: [UnmanagedDomain]) throws(Refused)
+        -> CommandResult
+    {
+        _ = try serverTable.server(id, in: session)
+        try serverTable.checkUnmanagedDomains(domains)
+        setUnmanagedDomains(of: id, to: domains)
+        return .none
+    }
+
+    private mutating func setUnmanagedDomains(of id: ServerID, to said: [UnmanagedDomain]) {
+        let changed = serverTable.setUnmanagedDomains(of: id, to: said, machines, &context)
+        for machine in changed { machines.touch(machine, at: appliedIndex) }
     }
 
     // MARK: Operators' changes
 
-    mutating func changeMaintenance(_ id: ServerID, _ isOn: Bool, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        let server = try activeServer(id)
-        guard server.isInMaintenance != isOn else { return .none }
-        servers[id]?.isInMaintenance = isOn
-        servers[id]?.changedAt = appliedIndex
-        note(
-            entry, .server, server.name.text, isOn ? .maintenanceOn : .maintenanceOff,
-            isOn
-                ? .maintenanceBegan(server: server.name, machines: whoIsLeft(on: id))
-                : .maintenanceEnded(server: server.name))
-        assignWaitingJobs()
+    mutating func join(_ request: JoinRequest) throws(Refused) -> CommandResult {
+        let stored = try joinTokens.accepted(for: request, serverTable, at: poolTime)
+        if stored.usedBy != nil, let server = stored.server { return .server(server) }
+        try serverTable.checkJoiner(request.server)
+        let new = NewServer(
+            name: request.server.name, peerAddress: request.server.peerAddress, apiAddress: request.server.apiAddress,
+            roles: stored.token.roles, key: request.server.key, storage: request.server.storage, hardware: request.server.hardware)
+        let id = serverTable.add(new, context)
+        joinTokens.use(request.token, for: id, key: request.server.key)
+        context.note(.server, new.name.text, .serverJoined, .serverHasJoined(server: new.name, number: id))
+        return .server(id)
+    }
+
+    mutating func changeMaintenance(_ id: ServerID, _ isOn: Bool) throws(Refused) -> CommandResult {
+        if try serverTable.changeMaintenance(id, isOn, machines, &context) { storage.assignWaitingJobs(surroundings, &context) }
         return .none
     }
 
-    /// The names of the first ten machines on a server, as a sentence.
-    private func whoIsLeft(on server: ServerID) -> Message {
-        let names = machines(on: server).compactMap { machines[$0]?.name }.sorted().map(\.text)
-        guard !names.isEmpty else { return .noMachineLeft }
-
-        return .machinesLeft(vms: Array(names.prefix(10)), rest: max(0, names.count - 10))
+    /// A server that is off cannot prove it. So an operator may declare it dead (fencing: declare-dead).
+    mutating func declareDead(_ id: ServerID, _ session: SessionNumber) throws(Refused) -> CommandResult {
+        // The session is closed first: nothing that follows may wait for this server.
+        guard let server = try serverTable.declareDead(id, session, machines, &context) else { return .none }
+        machines.endMigrations(with: server, event: .wasDeclaredDead, wasBooted: true, serverTable, &context)
+        machines.endPlacements(on: id, .wasDeclaredDead, formerFacts: server.facts, serverTable, &context)
+        machines.leaveSavedStates(to: id, .wasDeclaredDead, serverTable, &context)
+        setUnmanagedDomains(of: id, to: [])
+        endChoice(ofVoter: id, isDead: true)
+        storage.moveJobs(from: id, surroundings, &context)
+        return .none
     }
 
-    mutating func remove(_ id: ServerID, _ entry: PoolEntry) throws(Refused) -> CommandResult {
-        let server = try activeServer(id)
-        let view = directory[id]
-        let bound = machines(on: id)
-        guard bound.isEmpty else {
-            let names = bound.prefix(5).compactMap { machines[$0]?.name.text }
-            let first = names.first ?? "NAME"
-            let advice = Message.migrateOrStopFirst(vm: first)
-            throw Refused(
-                .serverInUse,
-                .serverHasMachines(
-                    server: server.name, count: bound.count, vms: names, rest: max(0, bound.count - 5),
-                    remedy: view.isHeard ? advice : view.silenceAndRemedy))
-        }
-        if let unmanagedDomain = server.unmanagedDomains.first {
-            let advice =
-                view.isHeard
-                ? .shutDownUnmanagedDomain(domain: unmanagedDomain.domain) : view.silenceAndRemedyOfUnmanagedDomain
-            throw Refused(
-                .serverInUse,
-                .serverHasUnmanagedDomain(
-                    server: server.name, vm: machines[unmanagedDomain.machine]?.name.text ?? "?", domain: unmanagedDomain.domain,
-                    remedy: advice))
-        }
-        try requireNoSavedStates(on: server)
-        try requireNoMigrations(on: server)
-        try requireNoJobs(on: server)
-        guard activeServers.count > 1 else {
-            throw Refused(.serverInUse, .lastServer)
-        }
+    mutating func remove(_ id: ServerID) throws(Refused) -> CommandResult {
+        let server = try serverTable.activeServer(id)
+        try serverTable.requireNoDomains(on: server, machines)
+        try machines.requireNoSavedStates(on: server, serverTable)
+        try machines.requireNoMigrations(on: server)
+        try storage.requireNoJobs(on: server, surroundings)
+        guard activeServers.count > 1 else { throw Refused(.serverInUse, .lastServer) }
         // The pool does not wait for saved states that this server had to delete.
-        leaveSavedStates(to: id, .wasRemovedFromPool, entry)
-        forgetLeftovers(on: server, entry)
-        servers[id]?.isRemoved = true
-        membersChangedAt = appliedIndex
+        machines.leaveSavedStates(to: id, .wasRemovedFromPool, serverTable, &context)
+        machines.forgetLeftovers(on: server, serverTable, &context)
+        machines.forgetPreference(for: id, at: appliedIndex)
+        serverTable.remove(server, &context)
         // The removed server has the authority's key. It could issue certificates that browsers and joining servers accept.
         authority.wantedSince = appliedIndex
-        servers[id]?.isSessionOpen = false
-        servers[id]?.blockedReason = nil
-        servers[id]?.facts = nil
-        servers[id]?.changedAt = appliedIndex
-        requests[id] = nil
-        for var machine in machines.values where machine.preferredServers.contains(id) {
-            // A removed server stays listed if it was a machine's only preferred one. Otherwise the machine could suddenly run on any
-            // server.
-            let others = machine.preferredServers.filter { $0 != id }
-            if !others.isEmpty { machine.preferredServers = others }
-            store(machine)
-        }
-        note(entry, .server, server.name.text, .serverRemoved, .serverWasRemoved(server: server.name))
-        endChoice(ofVoter: id, isDead: false, entry)
-        moveJobs(from: id, entry)
+        ledger.forget(id)
+        endChoice(ofVoter: id, isDead: false)
+        storage.moveJobs(from: id, surroundings, &context)
         return .none
     }
 }

@@ -26,3 +26,8 @@ struct SimulatedCoding: PoolCoding {
         do { return try PoolState(restoring: parts) } catch { return state }
     }
 }
+
+extension ComparedState {
+    /// A digest of the values instead of their encoding. It also finds a field that the encoding omits, but differs between processes.
+    var digestInProcess: UInt64 { digest { withUnsafeBytes(of: $0.hashValue) { Array($0) } } }
+}

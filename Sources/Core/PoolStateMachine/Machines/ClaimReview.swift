@@ -1,0 +1,52 @@
+import Placement
+import PoolModel
+
+/// Checks what a server has found behind the paths of a machine's disks.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct ClaimReview {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    /// Refuses claims that let two machines write to one disk, or that open a volume in a way that its own path would not allow.
+    func check(_ claims: [DiskClaim], of machine: VirtualMachine, on server: ServerID) throws(Refused) {
+        let texts = claims.flatMap { $0.parts.map(\.text) + $0.files }
+        guard claims.count <= PoolLimits.diskPaths, texts.allSatisfy({ $0.utf8.count <= PoolLimits.pathBytes }),
+            claims.allSatisfy({ max($0.parts.count, $0.files.count) <= PoolLimits.claimParts })
+        else { throw Refused(.invalidValue, .diskHasTooManyDevices(vm: machine.name)) }
+        for claim in claims {
+            let disks = machine.openDisks.filter { $0.path == claim.path }
+            guard !disks.isEmpty, claim.parts.isEmpty || machine.placement?.server == server else {
+                throw Refused(.staleObservation, .disksChangedMeanwhile(vm: machine.name))
+            }
+            for disk in disks where !claim.parts.isEmpty {
+                try checkVolumes(of: claim, disk.access)
+                try checkOthers(claim, disk.access, machine, server)
+            }
+        }
+    }
+
+    private func checkVolumes(of claim: DiskClaim, _ access: DiskAccess) throws(Refused) {
+        for volume in claim.files.compactMap({ state.volumes.at($0) }) {
+            let isSpoilt = access.isWritten && (volume.kind != .disk || state.storage.content.jobs.reading(volume.id) != nil)
+            guard isSpoilt || !volume.state.isComplete else { continue }
+            throw Refused(.volumeStateForbids, .diskLeadsToPoolFile(path: claim.path))
+        }
+    }
+
+    private func checkOthers(_ claim: DiskClaim, _ access: DiskAccess, _ machine: VirtualMachine, _ server: ServerID) throws(Refused) {
+        let named = claim.files.flatMap { state.machines.conflicting(with: MachineDisk($0, access)) }
+        let resolved = state.diskClaims.machines(near: claim.parts).filter { id in
+            let isOnOneServer = state.machines[id]?.diskServers.first == server
+            return DiskUse(state.machines, state.storage).claims(of: id, excluding: access).contains {
+                $0.parts.overlap(claim.parts, isOnOneServer: isOnOneServer)
+            }
+        }
+        let others = (named + resolved).lazy.compactMap { state.machines[$0] }
+        guard let other = others.first(where: { $0.id != machine.id && $0.isUsingDisks }) else { return }
+        let isSeen = state.visibility(beside: machine).sees(other)
+        let user = isSeen ? other.name : nil
+        throw Refused(.volumeInUse, .diskUsedUnderOtherPath(user: user, path: claim.path))
+    }
+}

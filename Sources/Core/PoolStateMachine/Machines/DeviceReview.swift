@@ -1,0 +1,85 @@
+import MachineLifecycle
+import Placement
+import PoolModel
+
+/// Checks disks, interfaces and media that are attached, detached or changed.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct DeviceReview {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    private var principal: Principal { state.context.principal }
+
+    /// - Returns: the step, and the new value of `MachineTable.lastAddress`.
+    func approve(_ wanted: DeviceChange, of id: VirtualMachineID) throws(Refused) -> (step: MachineStep, lastAddress: UInt64) {
+        let machine = try OperationReview(state).machine(id, for: .changeDevices)
+        try machine.requireDevicesAtRest(before: .changeDevices)
+        // The index of the machine's last change is no substitute: it changes with each tag and each report of a server.
+        guard wanted.basis == PoolState.digest(ofConfiguration: machine.configuration) else {
+            throw Refused(.changedMeanwhile, .devicesChangedMeanwhile(vm: machine.name))
+        }
+        try check(wanted)
+        var changed = machine
+        (changed.configuration, changed.requirements) = (wanted.configuration, wanted.applied(to: machine.requirements))
+        let approval = try MachineReview(state).approve(changed, replacing: machine, hostSettings: wanted.hostSettings)
+        let change = wanted.completed(by: approval)
+        guard machine.placement != nil else {
+            return (machine.changeDeviceWhileOff(change, state.directory), approval.lastAddress)
+        }
+        let step = try machine.changeDevice(change, task: state.context.newTask, state.directory)
+        try checkRoom(for: change, machine)
+        return (step, approval.lastAddress)
+    }
+
+    private func check(_ change: DeviceChange) throws(Refused) {
+        guard change.configuration.utf8.count <= PoolLimits.configurationBytes else {
+            throw Refused(.invalidValue, .deviceMakesConfigurationTooLong(limit: PoolLimits.configurationBytes))
+        }
+        guard change.operation.element.utf8.count <= PoolLimits.deviceElementBytes,
+            (1...PoolLimits.deviceNameBytes).contains(change.operation.device.utf8.count)
+        else {
+            throw Refused(.invalidValue, .deviceTextTooLong(limit: PoolLimits.deviceElementBytes, nameLimit: PoolLimits.deviceNameBytes))
+        }
+    }
+
+    /// Checks that the machine's server has the storage, bridge and network share that a new device needs.
+    private func checkRoom(for change: DeviceChange, _ machine: VirtualMachine) throws(Refused) {
+        guard change.operation.kind.needsRoom, let placement = machine.placement, let server = state.servers[placement.server],
+            let facts = server.facts
+        else { return }
+        var reserved = state.reservations(on: server.id)
+        reserved.remove(machine.reserved)
+        reserved = BridgeShare(of: machine, in: state)?.limiting(reserved, on: server, for: change.interfaces) ?? reserved
+        let isInterface = change.operation.kind == .attachInterface
+        let known = Set(machine.requirements.disks)
+        let newDisks = isInterface ? [] : change.disks.filter { !known.contains($0) }
+        let disks = state.placer.diskSituation(of: machine, newDisks, isOpening: true)
+        let missing = PlacementPlanner.refusal(
+            of: change.applied(to: machine.requirements), newDisks: newDisks,
+            newInterfaces: isInterface ? Array(change.interfaces.suffix(1)) : [], on: server.id, facts, disks, reserved: reserved)
+        let holder = disks.holder(on: server.id, facts)
+        guard let reason = missing ?? holder.map({ .diskInUse($0) }) else { return }
+        let refusal = state.placer.shown(reason, to: state.visibility(of: principal))
+        let remedy = refusal.remedy(for: machine.name) ?? Self.remedy(ofDevice: refusal, on: server.name)
+        if case .diskInUse(let user) = refusal {
+            throw Refused(.noServerFits, .diskOfOtherMachine(vm: machine.name, path: user.path, user: user.message, remedy: remedy))
+        }
+
+        var cause = Message.serverRefuses(server: server.name, reason: refusal.message)
+        if case .notEnoughNetwork(let bridge, let needed, let free) = refusal {
+            cause = .bridgeTooSlowForInterface(server: server.name, free: free, bridge: bridge, needed: needed)
+        }
+        throw Refused(.noServerFits, .deviceHasNoRoom(change: change.operation.kind, vm: machine.name, cause: cause, remedy: remedy))
+    }
+
+    private static func remedy(ofDevice refusal: PlacementRefusal, on server: ServerName) -> Message {
+        switch refusal {
+        case .storageNotSeen: .choosePathInStorage(server: server)
+        case .bridgeMissing: .chooseAnotherBridge(server: server)
+        case .notEnoughNetwork: .chooseLowerRate
+        default: .runElsewhere
+        }
+    }
+}

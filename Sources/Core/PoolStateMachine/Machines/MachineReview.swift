@@ -1,0 +1,172 @@
+import MachineLifecycle
+import PoolModel
+
+/// The one review of a virtual machine's settings. A creation, an edit and a change of a device all pass it, so none can skip a check.
+/// The lock and the owner of a machine are checked before, for every request.
+///
+/// It looks only at what a command adds. A machine keeps what somebody with more rights has chosen before.
+///
+/// A review has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct MachineReview {
+    /// The result of a review.
+    struct Approval {
+        /// The requirements, with an address for each interface.
+        let requirements: MachineRequirements
+        /// The new value of `MachineTable.lastAddress`.
+        let lastAddress: UInt64
+    }
+
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    /// - Parameters:
+    ///   - machine: the machine after the command.
+    ///   - former: the machine before the command. Nil for a new one.
+    ///   - hostSettings: the added settings that can reach the server. Nil if nobody has looked for them.
+    ///   - plan: the volumes that the command creates.
+    func approve(
+        _ machine: VirtualMachine, replacing former: VirtualMachine?, hostSettings: [HostSetting]?, creating plan: [PlannedVolume] = []
+    ) throws(Refused) -> Approval {
+        try checkText(of: machine, insteadOf: former?.configuration ?? "")
+        try Self.check(machine.requirements)
+        try checkAutostart(machine.autostart, insteadOf: former?.autostart ?? AutostartSettings())
+        let disks = machine.requirements.disks.added(to: former?.requirements.disks ?? [])
+        try HostAccessReview(state).requireAccess(to: hostSettings, disks, creating: plan)
+        let known = former?.requirements.interfaces.map(\.address) ?? []
+        try checkAddresses(of: machine, besides: known)
+        // The pool starts such a machine by itself, and then asks for no quota.
+        if machine.waitsForStart { try state.checkQuota(of: machine, needing: machine.requirements, insteadOf: former?.requirements) }
+        return addingAddresses(to: machine.requirements, keeping: known)
+    }
+
+    private func checkText(of machine: VirtualMachine, insteadOf former: String) throws(Refused) {
+        guard machine.configuration.utf8.count <= PoolLimits.configurationBytes else {
+            throw Refused(.invalidValue, .configurationTooLong(limit: PoolLimits.configurationBytes))
+        }
+        let added = machine.configuration.utf8.count - former.utf8.count
+        guard added > 0 else { return }
+        // All texts together must fit into a snapshot.
+        guard state.machines.configurationBytes + added <= PoolLimits.allConfigurationBytes else {
+            throw Refused(.tooManyMachines, .configurationsTooLarge(limit: PoolLimits.allConfigurationBytes >> 20))
+        }
+        try TenantShares(state)?.checkText(adding: added, for: Tenant(owner: machine.owner, group: machine.group))
+    }
+
+    /// An early order and a delay hold back the machines of all groups after a power cut.
+    private func checkAutostart(_ new: AutostartSettings, insteadOf former: AutostartSettings) throws(Refused) {
+        try check(new)
+        let usual = AutostartSettings().order
+        guard new.order < min(former.order, usual) || new.delay > former.delay, state.role(of: state.context.principal) == .user else {
+            return
+        }
+        throw Refused(.notAllowed, .earlyStartNeedsManager(order: usual))
+    }
+
+    private func check(_ autostart: AutostartSettings) throws(Refused) {
+        guard PoolLimits.startOrders.contains(autostart.order) else {
+            throw Refused(.invalidValue, .startOrderOutOfRange(order: autostart.order))
+        }
+        let (delay, longest) = (autostart.delay.components, PoolLimits.startDelaySeconds.upperBound)
+        guard delay.attoseconds == 0, (0...longest).contains(Int(clamping: delay.seconds)) else {
+            throw Refused(.invalidValue, .startDelayOutOfRange(limit: longest))
+        }
+    }
+
+    static func check(_ requirements: MachineRequirements) throws(Refused) {
+        guard (1...PoolLimits.memoryMebibytes).contains(requirements.memory.count) else {
+            throw Refused(.invalidValue, .memoryOutOfRange(limit: PoolLimits.memoryMebibytes / 1_048_576, memory: requirements.memory))
+        }
+        guard (1...PoolLimits.virtualCPUs).contains(requirements.virtualCPUs) else {
+            throw Refused(.invalidValue, .processorsOutOfRange(limit: PoolLimits.virtualCPUs, virtualCPUs: requirements.virtualCPUs))
+        }
+        guard requirements.disks.count <= PoolLimits.diskPaths, requirements.interfaces.count <= PoolLimits.interfaces else {
+            throw Refused(
+                .invalidValue,
+                requirements.disks.count > PoolLimits.diskPaths
+                    ? .tooManyDisks(limit: PoolLimits.diskPaths) : .tooManyInterfaces(limit: PoolLimits.interfaces))
+        }
+        guard requirements.disks.allSatisfy({ $0.path.utf8.count <= PoolLimits.pathBytes }) else {
+            throw Refused(.invalidValue, .diskPathTooLong(limit: PoolLimits.pathBytes))
+        }
+        guard requirements.interfaces.allSatisfy({ $0.bridge.utf8.count <= PoolLimits.factBytes }) else {
+            throw Refused(.invalidValue, .bridgeNameTooLong(limit: PoolLimits.factBytes))
+        }
+        guard requirements.interfaces.allSatisfy({ $0.rate.count <= PoolLimits.interfaceRate }) else {
+            throw Refused(.invalidValue, .rateTooHigh)
+        }
+    }
+
+    /// Refuses a new configuration that was made from an older one.
+    static func checkBasis(of change: ConfigurationChange, _ machine: VirtualMachine) throws(Refused) {
+        guard change.basis == PoolState.digest(ofConfigurationOf: machine) else {
+            throw Refused(.changedMeanwhile, .configurationChangedMeanwhile(vm: machine.name))
+        }
+    }
+
+    /// Refuses a new configuration that the domain or the saved memory of a machine does not fit.
+    ///
+    /// - Parameter interfaces: those of the new configuration, with their addresses.
+    static func checkDomain(of machine: VirtualMachine, for change: ConfigurationChange, _ interfaces: [InterfaceRequirement])
+        throws(Refused)
+    {
+        try machine.requireDevicesAtRest(before: nil)
+        guard machine.placement != nil || machine.savedState != nil else { return }
+        var kept = change.requirements
+        kept.interfaces = interfaces
+        kept.endActions = machine.requirements.endActions
+        guard change.keepsDomain, kept == machine.requirements else {
+            throw Refused(.machineStateForbids, .changeNeedsPowerOff(vm: machine.name, status: machine.status))
+        }
+    }
+
+    // MARK: MAC addresses
+
+    private func checkAddresses(of machine: VirtualMachine, besides known: [UInt64?]) throws(Refused) {
+        var seen: Set<UInt64> = []
+        for address in machine.requirements.interfaces.compactMap(\.address) {
+            let text = AddressCounter.text(of: address)
+            guard seen.insert(address).inserted else {
+                throw Refused(.invalidValue, .addressUsedTwice(address: text))
+            }
+            guard !known.contains(address) else { continue }
+            guard address != 0, address >> 48 == 0, address >> 40 & 1 == 0 else {
+                throw Refused(.invalidValue, .addressInvalid(address: text))
+            }
+            // This comes before the search, so a user cannot find out the addresses of other groups.
+            guard state.mayReachHosts(state.context.principal) else {
+                throw Refused(.administratorNeeded, .addressNeedsAdministrator(address: text))
+            }
+            guard let other = state.machines.withAddress(address).first.flatMap({ state.machines[$0] }) else { continue }
+            throw Refused(.invalidValue, .addressTaken(vm: other.name, address: text))
+        }
+    }
+
+    /// An interface without an address keeps the one that its position had. Otherwise it gets a new one.
+    private func addingAddresses(to requirements: MachineRequirements, keeping known: [UInt64?]) -> Approval {
+        var counter = AddressCounter(of: state.pool?.pool, after: state.machines.lastAddress)
+        let given = requirements.interfaces.compactMap(\.address)
+        var complete = requirements
+        for (position, interface) in requirements.interfaces.enumerated() where interface.address == nil {
+            let kept = known.dropFirst(position).first?.flatMap { given.contains($0) ? nil : $0 }
+            let address = kept ?? counter.next { given.contains($0) || !state.machines.withAddress($0).isEmpty }
+            complete.interfaces[position] = InterfaceRequirement(bridge: interface.bridge, rate: interface.rate, address: address)
+        }
+        return Approval(requirements: complete, lastAddress: counter.last)
+    }
+}
+
+extension DeviceChange {
+    /// The change with the addresses that the review gave out. The address of a new interface is also its name for the hypervisor.
+    func completed(by approval: MachineReview.Approval) -> DeviceChange {
+        var operation = operation
+        if operation.kind == .attachInterface, interfaces.last?.address == nil, let address = approval.requirements.interfaces.last?.address
+        {
+            let text = AddressCounter.text(of: address)
+            operation = DeviceOperation(.attachInterface, device: text, element: "mac=\(text),\(operation.element)")
+        }
+        return DeviceChange(
+            operation, basis: basis, configuration: configuration, interfaces: approval.requirements.interfaces, disks: disks,
+            hostSettings: hostSettings)
+    }
+}

@@ -1,0 +1,139 @@
+import PoolModel
+
+/// A virtual machine's configuration can name files, programs and devices of its server, which opens them as root. So an account with less
+/// than the role administrator may choose only harmless settings, and only disks on released storage or volumes that it may use.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct HostAccessReview {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    private var principal: Principal { state.context.principal }
+
+    /// Refuses settings and disks that the requester may not choose.
+    ///
+    /// This checks only what a command adds. A machine keeps what an administrator has chosen before.
+    ///
+    /// - Parameters:
+    ///   - settings: the settings that can reach the server. Nil if nobody has looked for them.
+    ///   - disks: the disks that the command adds.
+    ///   - plan: the volumes that the command creates.
+    func requireAccess(
+        to settings: [HostSetting]?, _ disks: [MachineDisk], creating plan: [PlannedVolume] = []
+    ) throws(Refused) {
+        guard !state.mayReachHosts(principal) else { return try checkVolumes(at: disks) }
+        guard let settings else {
+            throw Refused(.administratorNeeded, .agentCannotCheckConfiguration)
+        }
+        let created = Set(plan.map { state.path(of: $0.volume) })
+        let others = disks.filter { !created.contains(StoragePath.normalized($0.path)) }
+        let foreign = others.filter { !mayName($0) }.map(\.path)
+        guard !settings.isEmpty || !foreign.isEmpty else {
+            try checkVolumes(at: disks)
+            return try requireNoForeignDisk(others)
+        }
+        guard !foreign.isEmpty else {
+            throw Refused(
+                .administratorNeeded,
+                .settingsNeedAdministrator(settings: Self.messages(for: settings), remedy: Self.advice(against: settings)))
+        }
+        guard settings.isEmpty else {
+            throw Refused(
+                .administratorNeeded, .diskAndSettingsNeedAdministrator(paths: Self.list(foreign), settings: Self.messages(for: settings)))
+        }
+        let released = state.settings.allowedDiskPaths
+        let remedy: Message
+        if foreign.contains(where: isReleased) {
+            remedy = .chooseAllowedDisk
+        } else if !released.isEmpty {
+            remedy = .useAllowedPath(paths: Self.list(released))
+        } else if !state.repositories.isEmpty {
+            remedy = .createDiskInstead
+        } else {
+            remedy = .askAdministratorForDisk
+        }
+        throw Refused(.administratorNeeded, .diskNeedsAdministrator(paths: Self.list(foreign), remedy: remedy))
+    }
+
+    /// Tells a user how to do without settings that only an administrator may choose.
+    ///
+    /// - Parameter settings: each is a key, or a device with its parameters, such as `disk xvda (script, format)`.
+    private static func advice(against settings: [HostSetting]) -> Message {
+        let ofDisks = settings.map { setting -> [String] in if case .disk(_, let parameters) = setting { parameters } else { [] } }
+        guard ofDisks.contains(where: { $0.contains("format") }) else { return .removeHostSettings }
+        return .convertDisk(otherSettings: ofDisks.contains { $0 != ["format"] })
+    }
+
+    private static func messages(for settings: [HostSetting]) -> [Message] {
+        settings.prefix(PoolLimits.hostSettings).map { setting in
+            switch setting {
+            case .key(let key): .hostSettingKey(key: key)
+            case .disk(let device, let parameters): .hostSettingOfDisk(parameters: parameters, device: device)
+            case .interface(let device, let parameters): .hostSettingOfInterface(parameters: parameters, device: device)
+            case .display: .hostSettingDisplay
+            case .invalidConfiguration: .hostSettingInvalid
+            case .more(let count): .more(count: count)
+            }
+        }
+    }
+
+    /// Refuses volumes that cannot be disks of a machine in this way. This holds for all accounts.
+    private func checkVolumes(at disks: [MachineDisk]) throws(Refused) {
+        guard !state.volumes.isEmpty else { return }
+        for disk in disks {
+            guard let volume = state.volumes.at(disk.path) else { continue }
+            guard volume.kind == .disk || !disk.access.isWritten else {
+                throw Refused(.volumeStateForbids, .volumeIsReadOnly(kind: volume.kind, volume: volume.name))
+            }
+            switch volume.state {
+            case .making, .ready, .resizing: break
+            case .deleting, .failed: try state.storage.requireReady(volume)
+            }
+        }
+    }
+
+    /// Whether a user may name this disk.
+    private func mayName(_ disk: MachineDisk) -> Bool {
+        if let volume = state.volumes.at(disk.path) { return mayUse(volume, isWritten: disk.access.isWritten) }
+        return isReleased(disk.path) && !isHiddenInRepository(disk.path)
+    }
+
+    /// Whether the requester may open a volume: it belongs to the account or to one of its groups, or it is approved and only read.
+    func mayUse(_ volume: Volume, isWritten: Bool) -> Bool {
+        state.usableMachines(of: principal).sees(owner: volume.owner, group: volume.group) || volume.isApproved && !isWritten
+    }
+
+    /// Whether the path has a name with a dot at its beginning within a repository. Drafts and deleted volumes of all users are there.
+    private func isHiddenInRepository(_ path: String) -> Bool {
+        state.repositories.values.contains { StoragePath.isBelow(path, $0.place.path(of: "")) }
+            && path.utf8.split(separator: UInt8(ascii: "/")).contains { $0.first == UInt8(ascii: ".") }
+    }
+
+    /// Refuses disks of virtual machines that the requester does not see. They may be in the same released folder.
+    private func requireNoForeignDisk(_ disks: [MachineDisk]) throws(Refused) {
+        let visibility = state.visibility(of: principal)
+        let foreign = disks.filter { disk in
+            // Two machines can agree to share a disk. That needs the consent of both, so the access counts as exclusive here.
+            let access = MachineDisk(disk.path, disk.access.isWritten ? .write : .read)
+            return state.machines.conflicting(with: access).contains { id in state.machines[id].map { !visibility.sees($0) } ?? false }
+        }
+        guard !foreign.isEmpty else { return }
+        throw Refused(.administratorNeeded, .diskOfOtherUser(paths: Self.list(foreign.map(\.path))))
+    }
+
+    /// Whether users may name this disk. The servers check links, because only they can see them.
+    private func isReleased(_ path: String) -> Bool {
+        state.settings.allowedDiskPaths.contains { StoragePath.isAt(path, orBelow: $0) } && !isSavedState(path)
+    }
+
+    /// Whether the path may be in a folder in which a pool stores the memory of suspended machines. It has the secrets of all guests.
+    private func isSavedState(_ path: String) -> Bool {
+        path.utf8.split(separator: UInt8(ascii: "/")).contains { $0.elementsEqual(SavedStateLocation.folderInRoot.utf8) }
+    }
+
+    /// Returns texts from a request as one text of limited length.
+    private static func list(_ texts: [String]) -> Message {
+        .pathList(paths: Array(texts.prefix(PoolLimits.hostSettings)), incomplete: texts.count > PoolLimits.hostSettings)
+    }
+}

@@ -1,0 +1,177 @@
+import PoolModel
+
+extension PoolStorage {
+    // MARK: Looking
+
+    /// The repository that a request names. Nil if it does not exist.
+    func repository(_ reference: RepositoryReference) -> Repository? {
+        switch reference {
+        case .numbered(let id): repositories[id]
+        case .named(let name): repositories.values.first { $0.name == name }
+        }
+    }
+
+    func existing(_ reference: RepositoryReference) throws(Refused) -> Repository {
+        guard let repository = repository(reference) else {
+            throw Refused(.repositoryNotFound, .noSuchRepository(repository: reference.name))
+        }
+        return repository
+    }
+
+    // MARK: Adding
+
+    mutating func addRepository(_ definition: RepositoryDefinition, _ pool: StorageSurroundings, _ context: inout ApplyContext)
+        throws(Refused) -> CommandResult
+    {
+        try requireRoomForJob()
+        // Another pool has taken this repository away.
+        if definition.takesOver, let known = repository(.named(definition.name)), known.job == nil,
+            known.place.location == definition.place.location
+        {
+            return beginJob(
+                .prepareRepository, about: .repository(known.id), named: known.name.text, nil, [.takeOver(known.id)], pool, &context)
+        }
+        try requireFree(definition.name)
+        guard repositories.count < PoolLimits.repositories else {
+            throw Refused(.tooManyRepositories, .repositoryLimitReached(limit: PoolLimits.repositories))
+        }
+
+        let server = try definition.server.map { (reference) throws(Refused) in try pool.servers.existing(reference) }
+        if let server, !server.roles.contains(.utility) {
+            throw Refused(.invalidValue, .serverLacksUtilityRole(server: server.name))
+        }
+        try RepositoryReview(self, pool.servers).check(definition.place, on: server)
+        let id = RepositoryID(context.index.number)
+        store(Repository(id: id, name: definition.name, place: definition.place, job: context.newTask), at: context.index)
+        context.note(
+            .repository, definition.name.text, .repositoryAdded,
+            .repositoryBeingAdded(repository: definition.name, kind: definition.place.kind, location: definition.place.location))
+        return beginJob(
+            .prepareRepository, about: .repository(id), named: definition.name.text, nil,
+            [definition.takesOver ? .takeOver(id) : .prepare(id)], onlyServer: server?.id, pool, &context)
+    }
+
+    private func requireFree(_ name: RepositoryName) throws(Refused) {
+        guard repository(.named(name)) == nil else {
+            throw Refused(.repositoryNameTaken, .repositoryExists(repository: name))
+        }
+    }
+
+    // MARK: Changing
+
+    mutating func carryOut(
+        _ request: RepositoryRequest, on reference: RepositoryReference, _ pool: StorageSurroundings, _ context: inout ApplyContext
+    ) throws(Refused) -> CommandResult {
+        var repository = try existing(reference)
+        switch request {
+        case .rename(let name):
+            let former = repository.name
+            guard name != former else { return .none }
+            try requireFree(name)
+            repository.name = name
+            store(repository, at: context.index)
+            // The event is added under both names, because people search for either.
+            for object in [former, name] {
+                context.note(.repository, object.text, .repositoryChanged, .repositoryRenamed(former: former, repository: name))
+            }
+        case .overcommit(let percent):
+            guard PoolLimits.overcommitPercents.contains(percent) else {
+                throw Refused(.invalidValue, .repositoryOvercommitOutOfRange(percent: percent))
+            }
+            repository.overcommitPercent = percent
+            store(repository, at: context.index)
+            let news = Message.repositoryOvercommitChanged(repository: repository.name, percent: percent)
+            context.note(.repository, repository.name.text, .repositoryChanged, news)
+        case .emptyBin:
+            try requireRoomForJob()
+            return emptyBin(of: repository, isFull: false, pool, &context)
+        case .remove: try remove(repository, pool, &context)
+        }
+        return .none
+    }
+
+    private mutating func emptyBin(of repository: Repository, isFull: Bool, _ pool: StorageSurroundings, _ context: inout ApplyContext)
+        -> CommandResult
+    {
+        let news = Message.binBeingEmptied(repository: repository.name, full: isFull)
+        context.note(.repository, repository.name.text, .repositoryChanged, news)
+        return beginJob(
+            .emptyBin, about: .repository(repository.id), named: repository.name.text, nil, [.emptyBin(repository.id)], pool, &context)
+    }
+
+    /// Removes a repository with all its volumes from the state. The files stay.
+    private mutating func remove(_ repository: Repository, _ pool: StorageSurroundings, _ context: inout ApplyContext) throws(Refused) {
+        let jobs = jobs(on: repository.id)
+        if let job = jobs.first(where: { $0.server != nil }) {
+            throw Refused(.repositoryInUse, .repositoryUsedByTask(repository: repository.name, task: job.id))
+        }
+        let users = volumes.of(repository.id).compactMap { volumes[$0] }.flatMap { machines(having: $0, in: pool.machines) }
+        let user = users.compactMap { pool.machines.stored($0)?.machine.name }.min()
+        if let user { throw Refused(.repositoryInUse, .repositoryUsedByMachine(repository: repository.name, vm: user)) }
+        let template = templates.values.filter { $0.volumes.contains { volumes[$0]?.repository == repository.id } }.map(\.name).min()
+        if let template {
+            throw Refused(.repositoryInUse, .repositoryUsedByTemplate(repository: repository.name, template: template))
+        }
+        // No server can do these jobs. They must not keep a lost repository in the pool.
+        for job in jobs {
+            let cause: Message =
+                repository.job == job.id
+                ? .repositoryRemovedDuringSetup
+                : .neededRepositoryRemoved(repository: repository.name)
+            giveUp(job, cause, pool, &context)
+        }
+        for volume in volumes.of(repository.id).compactMap({ volumes[$0] }) { remove(volume) }
+        change { $0.repositories[repository.id] = nil }
+        context.note(.repository, repository.name.text, .repositoryRemoved, .repositoryWasRemoved(repository: repository.name))
+    }
+
+    // MARK: Reports
+
+    /// Takes the identity that the storage has. The storage can already be a repository of this pool.
+    ///
+    /// - Returns: the cause of a failure.
+    mutating func prepared(_ id: RepositoryID, _ findings: StorageFindings, _ context: inout ApplyContext) -> Message? {
+        guard var repository = repositories[id] else { return nil }
+        let identity = findings.identity ?? repository.place.identity
+        if let other = repositories.values.first(where: { $0.id != id && $0.place.identity == identity }) {
+            let cause = Message.storageAlreadyInPool(repository: other.name)
+            unprepared(id, cause, &context)
+            return cause
+        }
+        repository.place = RepositoryPlace(kind: repository.place.kind, location: repository.place.location, identity: identity)
+        repository.job = nil
+        store(repository, at: context.index)
+        context.note(.repository, repository.name.text, .repositoryReady, .repositoryIsReady(repository: repository.name))
+        return nil
+    }
+
+    /// Takes a repository out of the pool that could not be prepared.
+    mutating func unprepared(_ id: RepositoryID, _ cause: Message, _ context: inout ApplyContext) {
+        guard let repository = repositories[id], repository.job != nil else { return }
+        change { $0.repositories[id] = nil }
+        context.note(.repository, repository.name.text, .repositoryRemoved, .repositoryNotAdded(repository: repository.name, cause: cause))
+    }
+
+    /// Follows the new facts of a server. Adds an event for each repository that passes 80 % or 90 %, and empties its bin at 95 %.
+    ///
+    /// - Parameter before: the servers without these facts.
+    mutating func follow(
+        _ facts: ServerFacts, of id: ServerID, before: ServerTable, _ pool: StorageSurroundings, _ context: inout ApplyContext
+    ) {
+        let changed = Set(facts.repositories).symmetricDifference(before[id]?.facts?.repositories ?? [])
+        guard !changed.isEmpty, !repositories.isEmpty else { return }
+        let identities = Set(changed.map(\.identity))
+        let former = RepositoryRoom(self, before).fullness(of: identities)
+        let present = RepositoryRoom(self, pool.servers).fullness(of: identities)
+        for repository in repositories.values.sorted(by: { $0.id < $1.id }) where former[repository.id] != present[repository.id] {
+            guard let space = RepositoryRoom(self, pool.servers).space(of: repository) else { continue }
+            let message: Message =
+                present[repository.id] == nil
+                ? .repositoryHasSpaceAgain(repository: repository.name, percent: space.usedPercent, free: space.free)
+                : .repositoryIsFilling(repository: repository.name, percent: space.usedPercent, free: space.free)
+            context.note(.repository, repository.name.text, .repositoryFilling, message)
+        }
+        guard let full = RepositoryRoom(self, pool.servers).repositoryToRelieve(facts.repositories.filter(changed.contains)) else { return }
+        _ = emptyBin(of: full, isFull: true, pool, &context)
+    }
+}

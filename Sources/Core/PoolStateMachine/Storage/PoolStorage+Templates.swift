@@ -1,0 +1,69 @@
+import PoolModel
+
+extension PoolStorage {
+    /// The template that a request names. Nil if it does not exist.
+    func template(_ reference: TemplateReference) -> Template? {
+        switch reference {
+        case .numbered(let id): templates[id]
+        case .named(let name): templates.values.first { $0.name == name }
+        }
+    }
+
+    mutating func createTemplate(
+        _ definition: TemplateDefinition, _ plan: [PlannedVolume], _ owners: ObjectOwners, _ pool: StorageSurroundings,
+        _ context: inout ApplyContext
+    ) -> CommandResult {
+        // The volumes have been checked one by one. Only together are they approved.
+        let isApproved = plan.allSatisfy(\.volume.isApproved)
+        let steps = create(
+            plan.map { planned in
+                var volume = planned.volume
+                volume.isApproved = isApproved
+                return PlannedVolume(volume: volume, origin: planned.origin)
+            }, &context)
+        let template = Template(
+            id: TemplateID(context.index.number), name: definition.name, description: definition.description,
+            configuration: definition.configuration, requirements: definition.requirements, volumes: plan.map(\.volume.id),
+            owner: owners.owner, group: owners.group, isApproved: isApproved)
+        store(template, at: context.index)
+        context.note(.template, template.name.text, .templateCreated, .templateWasCreated(template: template.name), owners)
+        return beginJob(.createTemplate, about: .template(template.id), named: template.name.text, owners, steps, pool, &context)
+    }
+
+    mutating func carryOut(
+        _ request: TemplateRequest, on reference: TemplateReference, _ pool: StorageSurroundings, _ context: inout ApplyContext
+    ) throws(Refused) -> CommandResult {
+        guard let template = template(reference) else { throw Refused.notFound(reference) }
+        let disks = template.volumes.compactMap { volumes[$0] }
+        switch request {
+        case .approve(let isApproved):
+            if isApproved { for disk in disks { try requireReady(disk) } }
+            guard template.isApproved != isApproved else { return .none }
+            var changed = template
+            changed.isApproved = isApproved
+            store(changed, at: context.index)
+            for var disk in disks {
+                disk.isApproved = isApproved
+                store(disk, at: context.index)
+            }
+            let name = template.name
+            let news: Message =
+                isApproved
+                ? .templateApproved(template: name)
+                : .templateApprovalWithdrawn(template: name)
+            context.note(.template, template.name.text, .templateChanged, news, template.owners)
+            return .none
+        case .delete:
+            for disk in disks { try requireIdle(disk) }
+            try requireRoomForJob()
+            change { $0.templates[template.id] = nil }
+            context.note(.template, template.name.text, .templateDeleted, .templateWasDeleted(template: template.name), template.owners)
+            return beginDeletion(
+                of: disks, .deleteTemplate, about: .template(template.id), named: template.name.text, template.owners, pool, &context)
+        }
+    }
+}
+
+extension Template {
+    var owners: ObjectOwners { ObjectOwners(owner: owner, group: group) }
+}
