@@ -102,26 +102,28 @@ def test_advice_if_no_server_fits(tab, pool):
     screen.check(isProvoked=True)
 
 
-def test_advice_names_buttons_instead_of_commands(browser):
-    cases = {
-        "To start the machine, run `ovm vm start web01`.": "To start the machine, choose “Start”.",
-        "Stop the machine first: `ovm vm stop web01`.": "Stop the machine first.",
-        "Tie the machine to that server: run `ovm vm set web01 --preferred SERVER`.":
-            "Tie the machine to that server: make that server the only preferred server.",
-        "There is no task 4. `ovm task ls` lists the tasks.": "There is no task 4.",
-        "Check whether your request was carried out. If you call the API directly, it is safe to repeat the request with the same Idempotency-Key.":
-            "Check whether your request was carried out. If not, try again.",
-    }
-    # The served pages are packed into one file, so an empty page loads this module from its source.
-    source = (HERE / "../../Sources/WebUI/base/sentences.js").read_text()
-    page = browser.new_page()
-    shown = page.evaluate(
-        """async ([source, texts]) => {
-          const { withoutCommands } = await import("data:text/javascript," + encodeURIComponent(source));
-          return texts.map(withoutCommands);
-        }""", [source, list(cases)])
-    page.close()
-    assert shown == list(cases.values())
+def test_a_refusal_has_a_button_for_its_remedy(tab, pool):
+    """Somebody locks the machine while the question before its stop is open."""
+    pool.run("vm", "create", "vault01", "--memory", "64M", "--start")
+    screen = tab()
+    page = screen.open("vms/vault01")
+    stop, dialog, refusal = page.get_by_role("button", name="Stop"), page.get_by_role("dialog"), page.get_by_role("alert")
+    stop.click()
+    pool.run("vm", "lock", "vault01")
+    dialog.get_by_role("button", name="Stop").click()
+    expect(refusal).to_contain_text("Stop vault01 failed")
+    expect(refusal).not_to_contain_text("ovm ")
+    expect(stop).to_have_count(0)
+
+    refusal.get_by_role("button", name="Unlock vault01").click()
+    dialog.get_by_role("button", name="Unlock").click()
+
+    expect(refusal).to_have_count(0)
+    expect(stop).to_be_enabled()
+    assert json.loads(pool.run("vm", "show", "vault01", "-o", "json"))["locked"] is False
+    pool.run("vm", "stop", "vault01", "--force")
+    pool.run("vm", "delete", "vault01", "--yes")
+    screen.check(isProvoked=True)
 
 
 def test_a_server_is_not_called_empty_while_a_machine_migrates_to_it(tab, pool):

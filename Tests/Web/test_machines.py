@@ -248,3 +248,16 @@ def test_an_old_text_of_a_machine_undoes_nothing(tab, pool):
     assert "memory = 256" in saved and "# mine" in saved
     pool.run("vm", "delete", "text01", "--yes")
     screen.check()
+
+
+def test_a_renamed_machine_keeps_its_page(tab, pool):
+    pool.run("vm", "create", "before01", "--memory", "64M")
+    screen = tab()
+    page = screen.open("vms/before01")
+    page.get_by_role("button", name="More actions").click()
+    page.get_by_role("menuitem", name="Rename").click()
+    page.get_by_label("New name").fill("after01")
+    page.get_by_role("dialog").get_by_role("button", name="Rename").click()
+    expect(page.get_by_role("heading", name="after01")).to_be_visible()
+    pool.run("vm", "delete", "after01", "--yes")
+    screen.check()

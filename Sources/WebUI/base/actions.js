@@ -78,6 +78,10 @@ export function act(machine, action, body = ACTIONS[action].body) {
   return ask(machine, ACTIONS[action].word, () => request("POST", `/vms/${part(machine.name)}/${action}`, { body }));
 }
 
+/** @param {API.Machine} machine @param {boolean} isLocked */
+export const setLock = (machine, isLocked) =>
+  ask(machine, ACTIONS[isLocked ? "lock" : "unlock"].word, () => request(isLocked ? "PUT" : "DELETE", `/vms/${part(machine.name)}/lock`));
+
 /**
  * Sends a change of a machine's devices or sizes, and shows its progress there. The answer is the machine, with the number of the task that
  * changes it while it runs. Returns the problem if the pool refuses the change.
@@ -126,7 +130,7 @@ function settle() {
     if (task?.status === "failed") {
       set(id, {
         word: asked.word,
-        problem: new Problem({ title: `${asked.word} failed`, detail: task.cause ?? "The task failed." }),
+        problem: new Problem({ title: `${asked.word} failed`, detail: task.cause ?? "The task failed.", remedy: task.remedy }),
       });
     } else if (asked.isWaiting) {
       set(id, asked.task ? { ...asked, isWaiting: false } : null);

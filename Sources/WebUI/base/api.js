@@ -1,7 +1,6 @@
 // Requests to the pool's API. The browser sends the session in a cookie that scripts cannot read.
-import { readDocument } from "./sentences.js";
 
-/** The reason why a request failed, as a sentence about what happened and one about what to do. */
+/** The reason why a request failed. `message` says what happened, and `remedy` what to do. */
 export class Problem extends Error {
   /** @param {Partial<Omit<API.Problem, "type">> & { type?: string }} document */
   constructor(document) {
@@ -10,9 +9,7 @@ export class Problem extends Error {
     this.status = document.status ?? 0;
     this.type = document.type?.split(":").pop() ?? "";
     this.title = document.title ?? "The request failed";
-    this.remedy = document.remedy ?? "";
-    this.cause =
-      this.remedy && this.message.endsWith(this.remedy) ? this.message.slice(0, -this.remedy.length).trim() : this.message;
+    this.remedy = document.remedy;
     this.document = document;
   }
 }
@@ -20,8 +17,8 @@ export class Problem extends Error {
 const connectionLost = () =>
   new Problem({
     title: "No connection",
-    detail: "The server did not answer. Try again when the connection is back.",
-    remedy: "Try again when the connection is back.",
+    detail: "The server did not answer.",
+    remedy: { text: "Try again when the connection is back." },
   });
 
 const outcomeUnknown = () =>
@@ -29,7 +26,7 @@ const outcomeUnknown = () =>
     type: "outcome-unknown",
     title: "No connection",
     detail: "The server did not answer, so the result is unknown.",
-    remedy: "Check the result when the connection is back.",
+    remedy: { text: "Check the result when the connection is back." },
   });
 
 /**
@@ -63,7 +60,7 @@ export async function request(method, path, { body, query, reason, match, signal
   }
   const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");
   const text = await answer.text();
-  const document = isJSON ? readDocument(text) : text;
+  const document = isJSON ? JSON.parse(text) : text;
   if (!answer.ok)
     throw new Problem(isJSON ? document : { title: answer.statusText, detail: document, status: answer.status });
   return document;

@@ -1,7 +1,6 @@
 // The live state of the pool: all documents first, then each change. It runs in a worker that all tabs share, because browsers open only
 // six connections to a server.
 import { get, getList } from "./api.js";
-import { readDocument } from "./sentences.js";
 
 /** @type {Kind[]} */
 const KINDS = ["machines", "servers", "tasks", "rules"];
@@ -144,7 +143,7 @@ export class PoolFeed {
       hasOpened = true;
       clearTimeout(this.silence);
       this.silence = setTimeout(retry, SILENCE);
-      this.take(readDocument(message.data));
+      this.take(JSON.parse(message.data));
     };
     this.silence = setTimeout(retry, SILENCE);
     this.source = source;

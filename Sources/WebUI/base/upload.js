@@ -1,6 +1,5 @@
 // Sends a file in pieces (tus 1.0), so that a lost connection costs only the last piece.
 import { Problem, part, request } from "./api.js";
-import { readDocument } from "./sentences.js";
 
 const PIECE = 8 * 1024 * 1024;
 const ATTEMPTS = 8;
@@ -11,7 +10,7 @@ const pause = (milliseconds) => new Promise((end) => setTimeout(end, millisecond
 /** @param {Response} answer */
 async function refusal(answer) {
   const isJSON = /json/.test(answer.headers.get("Content-Type") ?? "");
-  return new Problem(isJSON ? readDocument(await answer.text()) : { title: answer.statusText, status: answer.status });
+  return new Problem(isJSON ? await answer.json() : { title: answer.statusText, status: answer.status });
 }
 
 /**

@@ -162,3 +162,22 @@ const TASKS = {
 };
 /** @param {API.Task["kind"]} kind */
 export const taskWord = (kind) => TASKS[kind] ?? kind.replaceAll("-", " ").replace(/^./, (letter) => letter.toUpperCase());
+
+/**
+ * A sentence of the pool, with its advice after it.
+ * @param {string | undefined} sentence @param {API.Remedy | undefined} remedy
+ */
+export const withRemedy = (sentence, remedy) => [sentence, remedy?.text].filter(Boolean).join(" ");
+
+/**
+ * The reason why a machine waits, or else the cause of its status.
+ * @param {API.Machine} machine
+ */
+export const machineReason = ({ blockedReason, blockedRemedy, cause, remedy }) =>
+  blockedReason ? { sentence: blockedReason, remedy: blockedRemedy } : { sentence: cause, remedy };
+
+/**
+ * The API writes a principal as its kind and its name: "operator anna". For an account, people need only the name.
+ * @param {string} principal
+ */
+export const principalName = (principal) => principal.replace(/^operator /, "");

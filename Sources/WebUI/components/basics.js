@@ -4,6 +4,7 @@ import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { fullMoment, moment } from "../base/words.js";
 import { Icon } from "./icon.js";
+import { RemedyButton } from "./remedy.js";
 
 /**
  * The heading of a screen. It gets the focus when the screen opens, so that screen readers announce it.
@@ -75,7 +76,7 @@ export function ProblemBox({ problem, title, onDismiss, isAnswer }) {
     if (isAnswer) box.current?.scrollIntoView({ block: "center" });
   }, [problem]);
   if (!problem) return null;
-  const cause = problem.cause ?? problem.message;
+  const cause = problem.message;
   const isHeading = !title && GENERAL.has(problem.type) && cause.length < 120;
   const servers = problem.document?.servers?.filter((server) => server.refusal);
   return html`
@@ -84,7 +85,8 @@ export function ProblemBox({ problem, title, onDismiss, isAnswer }) {
       <div>
         <strong>${isHeading ? cause : (title ?? problem.title ?? "That did not work")}</strong>
         ${!isHeading && html`<p>${cause}</p>`}
-        ${problem.remedy && html`<p class="remedy">${problem.remedy}</p>`}
+        ${problem.remedy?.text && html`<p class="remedy">${problem.remedy.text}</p>`}
+        <${RemedyButton} remedy=${problem.remedy} />
         ${servers?.length > 0 && html`
           <ul>
             ${servers.map((server) => html`

@@ -36,12 +36,13 @@ export function Confirmation({ action, names, children, ...rest }) {
   `;
 }
 
-const Ways = () => html`
+/** @param {{ first?: string }} props */
+const Ways = ({ first = "guest" }) => html`
   <fieldset class="choices">
     <legend class="hidden">How</legend>
-    ${Object.entries(WAYS).map(([id, [title, help]], index) => html`
+    ${Object.entries(WAYS).map(([id, [title, help]]) => html`
       <label key=${id}>
-        <input type="radio" name="way" value=${id} data-focus=${index === 0} defaultChecked=${index === 0} />
+        <input type="radio" name="way" value=${id} data-focus=${id === first} defaultChecked=${id === first} />
         <span>
           ${title}
           <small>${help}</small>
@@ -51,7 +52,7 @@ const Ways = () => html`
   </fieldset>
 `;
 
-/** @typedef {{ action: Action, names: string[], run: (body?: API.StopMachine) => unknown, details?: Drawing }} Asking */
+/** @typedef {{ action: Action, names: string[], run: (body?: API.StopMachine) => unknown, details?: Drawing, way?: string }} Asking */
 
 /** @type {(question: Asking) => void} */
 let show;
@@ -61,10 +62,11 @@ let show;
  * @param {Action} action
  * @param {string[]} names
  * @param {Asking["run"]} run gets the body of the request, if the question has chosen one
- * @param {{ isOwnPage?: boolean, isGuess?: boolean, details?: Drawing }} options those of `mustConfirm`, and `details` for the question
+ * @param {{ isOwnPage?: boolean, isGuess?: boolean, details?: Drawing, way?: string }} options those of `mustConfirm`,
+ *   `details` for the question, and the `way` that the question proposes
  */
 export function attempt(action, names, run, options = {}) {
-  if (mustConfirm(action, options)) show({ action, names, run, details: options.details });
+  if (mustConfirm(action, options)) show({ action, names, run, details: options.details, way: options.way });
   else run();
 }
 
@@ -77,7 +79,7 @@ export function Question({ screen }) {
   show = setQuestion;
   useLayoutEffect(() => setQuestion(null), [screen]);
   if (!question) return null;
-  const { action, names, run, details } = question;
+  const { action, names, run, details, way } = question;
   return html`
     <${Confirmation}
       key=${`${action} ${names}`}
@@ -85,7 +87,7 @@ export function Question({ screen }) {
       names=${names}
       onClose=${() => setQuestion((shown) => (shown === question ? null : shown))}
       onSubmit=${(form) => run(WAYS[form.get("way")]?.[2])}>
-      ${ACTIONS[action].hasWays && html`<${Ways} />`}
+      ${ACTIONS[action].hasWays && html`<${Ways} first=${way} />`}
       ${details}
     <//>
   `;

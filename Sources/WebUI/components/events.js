@@ -2,6 +2,7 @@
 import { Component, html, useContext } from "../base/preact.js";
 import { get } from "../base/api.js";
 import { PoolContext } from "../base/pool.js";
+import { principalName, withRemedy } from "../base/words.js";
 import { Empty, ProblemBox, Time, useReading } from "./basics.js";
 import { Icon } from "./icon.js";
 
@@ -18,11 +19,8 @@ const ICONS = {
 };
 const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 
-/**
- * "operator anna" is what the log has. People know the name.
- * @param {string} principal
- */
-const who = (principal) => principal.replace(/^operator /, "");
+/** @param {API.Event} event */
+const isBad = (event) => BAD.test(event.kind) || (event.kind === "vm-status" && event.arguments?.status === "Error");
 
 /**
  * An event never changes, and a busy pool draws its 500 events ten times in a second. Only midnight adds the date to its time.
@@ -37,12 +35,12 @@ class EventRow extends Component {
   /** @param {EventRow["props"]} props */
   render({ event }) {
     return html`
-      <li class=${BAD.test(event.kind) || /has the status Error/.test(event.message) ? "bad" : ""}>
+      <li class=${isBad(event) ? "bad" : ""}>
         <${Icon} name=${ICONS[event.target.split(" ")[0]] ?? "pool"} size=${16} />
         <div>
-          <p>${event.message}</p>
+          <p>${withRemedy(event.message, event.remedy)}</p>
           <small>
-            <b>${who(event.principal)}</b> · <${Time} at=${event.time} />
+            <b>${principalName(event.principal)}</b> · <${Time} at=${event.time} />
             ${event.reason && html`· “${event.reason}”`}
           </small>
         </div>

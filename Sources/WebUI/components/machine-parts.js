@@ -94,10 +94,9 @@ export function MigrateDialog({ machine, onClose }) {
       <div class="fields">
         <${ProblemBox} problem=${problem} />
         ${value && html`
-          <p class="note">
-            ${value.blockedReason ??
-              (value.isLive ? "It keeps running while it moves." : "The guest is suspended while it moves.")}
-          </p>
+          ${!value.blockedReason && html`
+            <p class="note">${value.isLive ? "It keeps running while it moves." : "The guest is suspended while it moves."}</p>
+          `}
           <${PlacementPicture} explanation=${value} onChoose=${value.blockedReason ? undefined : go} chooseWord="Migrate here" />
         `}
       </div>

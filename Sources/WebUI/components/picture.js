@@ -1,8 +1,9 @@
 // Pictures of memory: one bar for each server, one block for each machine.
 import { Component, html } from "../base/preact.js";
 import { part } from "../base/api.js";
-import { count, machineStatus, size } from "../base/words.js";
+import { count, machineStatus, size, withRemedy } from "../base/words.js";
 import { Icon } from "./icon.js";
+import { RemedyButton } from "./remedy.js";
 
 /** Below this share of a bar, a machine has no block of its own. */
 const SMALLEST = 0.018;
@@ -113,7 +114,12 @@ export class MemoryBar extends Component {
  */
 export function PlacementPicture({ explanation, onChoose, chooseWord, bestWord = "best" }) {
   return html`
-    ${explanation.remedy && html`<p class="note">No server is suitable. ${explanation.remedy}</p>`}
+    ${(explanation.blockedReason || explanation.remedy) && html`
+      <p class="note">
+        ${withRemedy(explanation.blockedReason ?? "No server is suitable.", explanation.remedy)}
+      </p>
+      <${RemedyButton} remedy=${explanation.remedy} />
+    `}
     <ol class="placement">
       ${explanation.servers.map((entry) => {
         const isChosen = entry.server === explanation.chosen;

@@ -3,7 +3,7 @@ import { html } from "../base/preact.js";
 import { get } from "../base/api.js";
 import { now, usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
-import { count } from "../base/words.js";
+import { count, principalName } from "../base/words.js";
 import { Card, Empty, Heading, ProblemBox, Tabs, Time, useReading } from "../components/basics.js";
 import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
@@ -119,7 +119,7 @@ function Compare({ view }) {
         <ul class="reasons">
           ${object.entries.map((entry) => html`
             <li key=${entry.index}>
-              <b>${entry.principal.replace(/^operator /, "")}</b> <${Time} at=${entry.time} /> ${entry.message}
+              <b>${principalName(entry.principal)}</b> <${Time} at=${entry.time} /> ${entry.message}
               ${entry.reason && ` “${entry.reason}”`}
             </li>
           `)}

@@ -75,7 +75,6 @@ export function Placement({ machine, detail, view, canAct }) {
       <${Card} title=${isMoving ? "Where it could migrate" : "Where it would start"}>
         <${ProblemBox} problem=${problem} />
         ${view.isPast && html`<p class="note">Only the present state can be explained.</p>`}
-        ${value?.blockedReason && html`<p class="note">${value.blockedReason}</p>`}
         ${isMoving && html`
           <p class="note">
             It runs on ${machine.server}. <a href=${`/ui/vms/${part(machine.name)}?tab=history`}>The history</a> shows why this server was

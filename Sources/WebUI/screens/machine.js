@@ -1,12 +1,12 @@
 // One machine: its status with the cause, what can be done now, and everything about it in tabs.
 import { html, useState } from "../base/preact.js";
-import { allows, ask, mainAction, requestOf, useRequests } from "../base/actions.js";
+import { allows, ask, mainAction, requestOf, setLock, useRequests } from "../base/actions.js";
 import { get, part, request } from "../base/api.js";
 import { ACTIONS, menuItem } from "../base/dangers.js";
 import { arrival, usePool } from "../base/pool.js";
 import { go, readRoute } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { size, taskWord } from "../base/words.js";
+import { machineReason, size, taskWord, withRemedy } from "../base/words.js";
 import { Button, Card, Empty, Facts, Heading, Progress, Tabs, leaveAfter, useReading } from "../components/basics.js";
 import { Confirmation, attempt } from "../components/confirmation.js";
 import { Check, Menu } from "../components/dialog.js";
@@ -14,6 +14,7 @@ import { EventList } from "../components/events.js";
 import { Icon } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus, MigrateDialog, RequestProblem, attemptOn } from "../components/machine-parts.js";
+import { RemedyButton } from "../components/remedy.js";
 import { RenameDialog } from "../components/rename.js";
 import { TemplateDialog } from "../components/volume-parts.js";
 import { Configuration } from "./machine-configuration.js";
@@ -75,6 +76,7 @@ const LoginHelp = ({ machine }) => html`
 function StatusCard({ machine, view, canAct }) {
   const asked = requestOf(machine);
   const task = view.tasks.get(machine.task) ?? view.tasks.get(asked?.task);
+  const reason = machineReason(machine);
   const isWorking = task && (task.status === "running" || task.status === "waiting");
   const send = () => ask(machine, "Cancel", () => request("DELETE", `/tasks/${part(task.id)}`));
   const cancel = () => attempt("cancel-task", [String(task.id)], send, { isOwnPage: true });
@@ -82,12 +84,13 @@ function StatusCard({ machine, view, canAct }) {
     <section class="card state">
       <div class="now">
         <${MachineStatus} machine=${machine} />
-        <p>${asked?.isWaiting ? "The pool has not answered yet." : (machine.blockedReason ?? machine.cause ?? "")}</p>
+        <p>${asked?.isWaiting ? "The pool has not answered yet." : withRemedy(reason.sentence, reason.remedy)}</p>
+        ${!asked?.isWaiting && html`<${RemedyButton} remedy=${reason.remedy} />`}
       </div>
       ${isWorking && html`
         <div class="task">
           <span>
-            ${taskWord(task.kind)}: ${task.progress?.phase ?? task.cause ?? task.status}
+            ${taskWord(task.kind)}: ${task.progress?.phase ?? (withRemedy(task.cause, task.remedy) || task.status)}
           </span>
           <${Progress} permille=${task.progress?.permille} label=${taskWord(task.kind)} />
           ${(task.status === "waiting" || ["start", "migrate"].includes(task.kind)) && html`
@@ -205,7 +208,7 @@ export function MachineScreen({ name }) {
     .filter((action) => action !== main && allows(machine, action) && !isOff)
     .map((action) => menuItem(action, () => run(action)));
   const locking = machine.locked ? "unlock" : "lock";
-  const lock = () => ask(machine, ACTIONS[locking].word, () => request(machine.locked ? "DELETE" : "PUT", `/vms/${part(name)}/lock`));
+  const lock = () => setLock(machine, !machine.locked);
   if (!isOff) menu.push(menuItem(locking, () => attempt(locking, [name], lock, { isOwnPage: true })));
   if (machine.operations.includes("rename") && !isOff) menu.push(["Rename", "edit", () => setDialog("rename")]);
   if (session.features.includes("storage") && machine.status === "PoweredOff" && machine.requirements.diskPaths.length && !isOff)

@@ -6,7 +6,7 @@ import { useDraft } from "../base/draft.js";
 import { arrival, usePool } from "../base/pool.js";
 import { go, readRoute, setQuery } from "../base/route.js";
 import { useSession } from "../base/session.js";
-import { size } from "../base/words.js";
+import { size, withRemedy } from "../base/words.js";
 import { Card, Heading, ProblemBox, useReading } from "../components/basics.js";
 import { Check, Field, SizeField } from "../components/dialog.js";
 import { PlacementPicture } from "../components/picture.js";
@@ -171,7 +171,7 @@ function ConfigForm({ way, view }) {
           </p>
           <${PlacementPicture} explanation=${explanation} />
         `}
-        ${problem && html`<p class="note">${problem.message}</p>`}
+        ${problem && html`<p class="note">${withRemedy(problem.message, problem.remedy)}</p>`}
         <p class="note">${size(view.pool?.free.memoryMiB)} of memory is free in the pool.</p>
       <//>
     </form>

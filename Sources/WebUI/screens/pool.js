@@ -3,7 +3,7 @@ import { html, useEffect, useState } from "../base/preact.js";
 import { part } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, machineStatus, percent, serverStatus, size } from "../base/words.js";
+import { count, digits, machineReason, machineStatus, percent, serverStatus, size, withRemedy } from "../base/words.js";
 import { Card, Empty, Heading } from "../components/basics.js";
 import { EventList } from "../components/events.js";
 import { Icon, Status } from "../components/icon.js";
@@ -28,12 +28,14 @@ function troubles(view) {
         serverStatus(server.status),
         server.name,
         `/ui/servers/${part(server.name)}`,
-        server.blockedReason ?? `${count(view.countMachinesOn(server.name), "machine")} on this server.`,
+        withRemedy(server.blockedReason, server.remedy) || `${count(view.countMachinesOn(server.name), "machine")} on this server.`,
       );
     }
   }
-  for (const machine of view.troubledMachines())
-    add(machineStatus(machine), machine.name, `/ui/vms/${part(machine.name)}`, machine.blockedReason ?? machine.cause);
+  for (const machine of view.troubledMachines()) {
+    const { sentence, remedy } = machineReason(machine);
+    add(machineStatus(machine), machine.name, `/ui/vms/${part(machine.name)}`, withRemedy(sentence, remedy));
+  }
   for (const rule of view.list("rules")) {
     for (const breach of rule.broken) {
       add(

@@ -6,7 +6,7 @@ import { menuItem } from "../base/dangers.js";
 import { usePool } from "../base/pool.js";
 import { go } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { bandwidth, count, digits, serverStatus, size } from "../base/words.js";
+import { bandwidth, count, digits, serverStatus, size, withRemedy } from "../base/words.js";
 import { arrivalNote, maintenanceNote } from "../base/maintenance.js";
 import { Button, Card, Empty, Facts, Heading, ProblemBox, Tabs, Time, leaveAfter, useReading } from "../components/basics.js";
 import { Confirmation, Names, attempt } from "../components/confirmation.js";
@@ -16,6 +16,7 @@ import { Icon, Status } from "../components/icon.js";
 import { LoadCard } from "../components/load.js";
 import { MachineStatus } from "../components/machine-parts.js";
 import { MemoryBar } from "../components/picture.js";
+import { RemedyButton } from "../components/remedy.js";
 
 /**
  * Before a server goes into maintenance: which machines can leave, and why others cannot.
@@ -292,7 +293,10 @@ export function ServerScreen({ name }) {
     <section class="card state">
       <div class="now">
         <${Status} status=${serverStatus(server.status)} />
-        <p role="status">${server.inMaintenance && server.isReachable ? maintenanceNote(server, view) : (server.blockedReason ?? "")}</p>
+        <p role="status">
+          ${server.inMaintenance && server.isReachable ? maintenanceNote(server, view) : withRemedy(server.blockedReason, server.remedy)}
+        </p>
+        <${RemedyButton} remedy=${server.remedy} />
       </div>
       <${MemoryBar} server=${server} machines=${machines} widest=${total} />
       <${Facts}

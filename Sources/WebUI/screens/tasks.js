@@ -4,7 +4,7 @@ import { part, request } from "../base/api.js";
 import { usePool } from "../base/pool.js";
 import { readRoute, setQuery } from "../base/route.js";
 import { mayAct, useSession } from "../base/session.js";
-import { count, digits, duration, taskStatus, taskWord } from "../base/words.js";
+import { count, digits, duration, principalName, taskStatus, taskWord, withRemedy } from "../base/words.js";
 import { Button, Empty, Heading, Progress, Time } from "../components/basics.js";
 import { attempt } from "../components/confirmation.js";
 import { Status } from "../components/icon.js";
@@ -86,10 +86,10 @@ export function TasksScreen() {
             <${Progress} permille=${task.progress.permille} label=${`${task.kind} ${task.target}`} />
           </span>
         ` : html`
-          <span title=${task.cause}>${task.cause ?? ""}</span>
+          <span title=${withRemedy(task.cause, task.remedy)}>${withRemedy(task.cause, task.remedy)}</span>
         `,
     },
-    { id: "who", title: "By", draw: (task) => task.principal.replace(/^operator /, "") },
+    { id: "who", title: "By", draw: (task) => principalName(task.principal) },
     {
       id: "time",
       title: "Started",
