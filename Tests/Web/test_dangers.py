@@ -154,7 +154,7 @@ def test_a_failed_request_does_not_hide_the_status(tab, pool, running, kind, sta
     pool.run("vm", "stop", "zdb1", "--force")
     screen = tab()
     page = screen.open("vms?q=zdb1")
-    problem = {"type": f"urn:ovm:problem:{kind}", "title": "Refused", "status": status, "detail": "No.", "remedy": ""}
+    problem = {"type": f"urn:ovm:problem:{kind}", "title": "Refused", "status": status, "code": kind, "detail": "No."}
     checked("POST /v1/vms/{name}/start", status, problem)
     page.route("**/v1/vms/zdb1/start", lambda route: route.fulfill(status=status, json=problem))
     page.get_by_role("button", name="Start zdb1").click()

@@ -20,6 +20,13 @@ package struct RemedyDocument: APIObject {
         self.commandLine = commandLine == text ? nil : commandLine
     }
 
+    /// An advice that a terminal follows with a command: "Advice: `ovm COMMAND`."
+    ///
+    /// - Parameter advice: a sentence without its full stop.
+    package init(_ advice: String, command: String, action: String, target: String? = nil) {
+        self.init(text: "\(advice).", action: action, target: target, commandLine: "\(advice): `ovm \(command)`.")
+    }
+
     /// The advice for a terminal.
     package var whole: String { commandLine ?? text }
 }

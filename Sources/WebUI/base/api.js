@@ -4,7 +4,7 @@
 export class Problem extends Error {
   /** @param {Partial<Omit<API.Problem, "type">> & { type?: string }} document */
   constructor(document) {
-    super(document.detail ?? document.title);
+    super(document.detail || document.title);
     this.name = "Problem";
     this.status = document.status ?? 0;
     this.type = document.type?.split(":").pop() ?? "";

@@ -20,7 +20,7 @@ const ICONS = {
 const BAD = /(failed|lost|dead|blocked|seen-twice|error)$/;
 
 /** @param {API.Event} event */
-const isBad = (event) => BAD.test(event.kind) || (event.kind === "vm-status" && event.arguments?.status === "Error");
+const isBad = (event) => BAD.test(event.kind) || (event.code === "machine-has-status" && event.arguments?.status === "Error");
 
 /**
  * An event never changes, and a busy pool draws its 500 events ten times in a second. Only midnight adds the date to its time.

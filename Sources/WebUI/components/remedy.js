@@ -35,15 +35,15 @@ const OBJECT_PAGES = [
   },
 ];
 const LIST_PAGES = [
-  { actions: ["task-watch", "task-show"], word: "Show the tasks", page: "/ui/tasks" },
-  { actions: ["rule-show", "rule-set", "rule-rm"], word: "Show the rules", page: "/ui/servers?tab=rules" },
+  { actions: ["task-watch", "task-show", "task-ls"], word: "Show the tasks", page: "/ui/tasks" },
+  { actions: ["rule-ls", "rule-show", "rule-set", "rule-rm"], word: "Show the rules", page: "/ui/servers?tab=rules" },
   {
-    actions: ["storage-add", "storage-show", "storage-set", "storage-empty-bin"],
+    actions: ["storage-ls", "storage-add", "storage-show", "storage-set", "storage-empty-bin"],
     word: "Show the repositories",
     page: "/ui/storage?tab=repositories",
   },
-  { actions: ["disk-create", "disk-import", "disk-rm", "disk-show"], word: "Show the disks", page: "/ui/storage?tab=disks" },
-  { actions: ["template-create", "template-approve", "template-rm"], word: "Show the templates", page: "/ui/storage" },
+  { actions: ["disk-ls", "disk-create", "disk-import", "disk-rm", "disk-show"], word: "Show the disks", page: "/ui/storage?tab=disks" },
+  { actions: ["template-ls", "template-create", "template-approve", "template-rm"], word: "Show the templates", page: "/ui/storage" },
   { actions: ["pool-set", "pool-token-create"], word: "Open the settings", page: "/ui/settings" },
 ];
 

@@ -16,6 +16,16 @@ struct RefusalTextTests {
         #expect(problem.remedy?.text.contains("ovm") == false && !problem.detail.contains("ovm"))
     }
 
+    @Test("a refusal that a browser can get has a remedy without a command")
+    func separatesCommands() {
+        let console = ConsoleHandlers.withoutConsole("web01", MachineStatus.suspended.rawValue)
+        let refusals = [console, SessionHandlers.wrongPassword, SessionHandlers.locked("anna"), SessionHandlers.expired("anna")]
+
+        #expect(refusals.map(\.problem.remedy?.action) == ["vm-resume", "account-password", "account-unlock", "account-set"])
+        #expect(console.problem.remedy?.target == "web01")
+        for remedy in refusals.compactMap(\.problem.remedy) { #expect(!remedy.text.contains("ovm") && remedy.whole.contains("`ovm ")) }
+    }
+
     @Test("a number out of range is named in words, with the range")
     func namesNumbers() async throws {
         let scene = try await Scene()

@@ -139,12 +139,15 @@ struct SessionHandlers: Handlers {
 
     // MARK: Refusals
 
+    private static let askForNewPassword = RemedyDocument(
+        text: "Try again, or ask an administrator to set a new password.", action: "account-password",
+        commandLine: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
     static let wrongPassword = APIRefusal(
         .unauthenticated, cause: "The name or the password is wrong.",
-        remedy: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
+        remedy: askForNewPassword)
     static let wrongOldPassword = APIRefusal(
         .forbidden, cause: "The password that you entered is not your current password.",
-        remedy: "Try again, or ask an administrator to set a new password (`ovm account password NAME`).")
+        remedy: askForNewPassword)
     static let noSession = APIRefusal(
         .conflict, cause: "You have no login session to log out of, because you are using an account token or a certificate.",
         remedy: "To revoke a token, find its number with `ovm account token ls`, then run `ovm account token rm NUMBER`.")
@@ -152,12 +155,15 @@ struct SessionHandlers: Handlers {
     static func locked(_ name: String) -> APIRefusal {
         APIRefusal(
             .unauthenticated, cause: "Account \(name) is locked.",
-            remedy: "Ask an administrator to unlock it: `ovm account unlock \(name)`.")
+            remedy: RemedyDocument(
+                "Ask an administrator to unlock it", command: "account unlock \(name)", action: "account-unlock", target: name))
     }
 
     static func expired(_ name: String) -> APIRefusal {
         APIRefusal(
             .unauthenticated, cause: "Account \(name) has expired.",
-            remedy: "Ask an administrator to extend the account: `ovm account set \(name) --expires 90d`.")
+            remedy: RemedyDocument(
+                "Ask an administrator to extend the account", command: "account set \(name) --expires 90d", action: "account-set",
+                target: name))
     }
 }

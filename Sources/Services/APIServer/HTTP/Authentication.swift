@@ -41,7 +41,10 @@ extension PoolState {
             guard let known = account(withToken: secret), !known.token.hasExpired(at: max(poolTime, now)) else {
                 throw APIRefusal(
                     .unauthenticated, cause: "Your login session or token has expired or is unknown.",
-                    remedy: "Log in again with `ovm login`, or ask an administrator for a new token: `ovm account rotate-token NAME`.")
+                    remedy: RemedyDocument(
+                        text: "Log in again, or ask an administrator for a new token.", action: "login",
+                        commandLine:
+                            "Log in again with `ovm login`, or ask an administrator for a new token: `ovm account rotate-token NAME`."))
             }
             return try caller(known.account, known.token, at: now)
         case .certificate(.server(_, let number), let key):

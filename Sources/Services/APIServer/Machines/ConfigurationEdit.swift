@@ -97,7 +97,10 @@ enum ConfigurationEdit {
         guard settings.name == former.name || settings.name == machine.name.text else {
             throw APIRefusal(
                 .badConfiguration, cause: "You cannot rename a virtual machine by editing its vm.cfg.",
-                remedy: "Keep name = \"\(former.name)\" in the vm.cfg. To rename the machine, run `ovm vm rename \(machine.name) NAME`.")
+                remedy: RemedyDocument(
+                    text: "Keep name = \"\(former.name)\" in the vm.cfg.", action: "vm-rename", target: machine.name.text,
+                    commandLine:
+                        "Keep name = \"\(former.name)\" in the vm.cfg. To rename the machine, run `ovm vm rename \(machine.name) NAME`."))
         }
         guard let uuid = settings.uuid, uuid != machine.uuid.description else { return }
         throw APIRefusal(
@@ -146,7 +149,8 @@ enum ConfigurationEdit {
             throw APIRefusal(
                 .badConfiguration,
                 cause: "The virtual machine's vm.cfg has an error in line \(error.line), column \(error.column). \(error.cause)",
-                remedy: "\(error.remedy) To edit the vm.cfg, use `ovm vm edit`.")
+                remedy: RemedyDocument(
+                    text: error.remedy, action: "vm-edit", commandLine: "\(error.remedy) To edit the vm.cfg, use `ovm vm edit`."))
         }
     }
 }

@@ -63,7 +63,9 @@ struct MachineReading: Hashable, Sendable {
             throw APIRefusal(
                 .badConfiguration,
                 cause: "The name \(APIRefusal.shown(configured)) in the configuration is not valid.",
-                remedy: "Write \(expectedName). Or give a valid name on the command line: `ovm vm create NAME -f FILE`.")
+                remedy: RemedyDocument(
+                    text: "Write \(expectedName).",
+                    commandLine: "Write \(expectedName). Or give a valid name on the command line: `ovm vm create NAME -f FILE`."))
         }
         return name
     }

@@ -55,7 +55,9 @@ struct DirectoryLogin: Handlers {
         let subject = APIRefusal.shown(person.identity.subject)
         return APIRefusal(
             .forbidden, cause: "No account of this pool is linked to your single sign-on identity (subject \(subject)).",
-            remedy: "Send this message to an administrator, who can link your account: `ovm account set NAME --sso SUBJECT`.")
+            remedy: RemedyDocument(
+                "Send this message to an administrator, who can link your account", command: "account set NAME --sso SUBJECT",
+                action: "account-set"))
     }
 
     /// Writes a command that the directory has decided. The agent is responsible for it, because the person may not change accounts.

@@ -47,7 +47,9 @@ struct MachineDraft: Sendable {
                     .conflict,
                     cause:
                         "The disk \(disk.virtualDevice) (\(APIRefusal.shown(path))) cannot be copied, because the pool does not manage it.",
-                    remedy: "Import an image of the disk with `ovm disk import`, and attach the imported disk instead.")
+                    remedy: RemedyDocument(
+                        text: "Import an image of the disk, and attach the imported disk instead.", action: "disk-import",
+                        commandLine: "Import an image of the disk with `ovm disk import`, and attach the imported disk instead."))
             }
             guard original.kind == .disk || original.kind == .templateDisk else { continue }
             home = home ?? original.repository
@@ -79,7 +81,9 @@ struct MachineDraft: Sendable {
             throw APIRefusal(
                 .conflict,
                 cause: "The disk \(shared.virtualDevice) is shared with other virtual machines, so it cannot be part of a template.",
-                remedy: "Detach the disk first with `ovm vm disk detach`.")
+                remedy: RemedyDocument(
+                    text: "Detach the disk first.", action: "vm-disk-detach",
+                    commandLine: "Detach the disk first with `ovm vm disk detach`."))
         }
         for index in settings.disks.indices where settings.disks[index].isCDROM { settings.disks[index].target = "" }
     }
@@ -203,7 +207,9 @@ private struct VolumeNames: Sendable {
             .conflict,
             cause:
                 "The pool found no free name for the new disk. It tried names like \"\(beginning)-\(word)1\".",
-            remedy: "If you no longer need a disk with a similar name, delete that disk. `ovm disk ls` lists the disks.")
+            remedy: RemedyDocument(
+                text: "If you no longer need a disk with a similar name, delete that disk.", action: "disk-ls",
+                commandLine: "If you no longer need a disk with a similar name, delete that disk. `ovm disk ls` lists the disks."))
     }
 }
 

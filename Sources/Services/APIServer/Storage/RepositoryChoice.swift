@@ -23,8 +23,10 @@ extension PoolView {
             throw repositories.isEmpty
                 ? APIRefusal(
                     .conflict, cause: "The pool has no storage yet.",
-                    remedy: "Add a folder that all servers can access: `ovm storage add /OVS`.")
-                : APIRefusal(.conflict, cause: "No repository is ready.", remedy: "Check the status of the repositories: `ovm storage ls`.")
+                    remedy: RemedyDocument("Add a folder that all servers can access", command: "storage add /OVS", action: "storage-add"))
+                : APIRefusal(
+                    .conflict, cause: "No repository is ready.",
+                    remedy: RemedyDocument("Check the status of the repositories", command: "storage ls", action: "storage-ls"))
         }
         return chosen.repository
     }

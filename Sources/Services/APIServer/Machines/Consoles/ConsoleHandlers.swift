@@ -97,7 +97,9 @@ struct ConsoleHandlers: Handlers {
         let command = status == MachineStatus.suspended.rawValue ? "resume" : "start"
         return APIRefusal(
             .conflict, cause: "Virtual machine \(name) has no console, because its status is \(status).",
-            remedy: "To \(command) the machine, run `ovm vm \(command) \(name)`.")
+            remedy: RemedyDocument(
+                text: "", action: "vm-\(command)", target: "\(name)",
+                commandLine: "To \(command) the machine, run `ovm vm \(command) \(name)`."))
     }
 }
 
