@@ -209,6 +209,7 @@ let executables: [Target] = [
 
 let testTargets: [Target] = [
     tests(of: "PoolModel"),
+    tests(of: "PoolMessages", alsoImport: ["PoolModel"], exclude: ["Golden"]),
     tests(of: "RaftCore", alsoImport: ["PoolModel"]),
     tests(of: "Placement", alsoImport: ["PoolModel"]),
     tests(of: "PoolStateMachine", alsoImport: ["PoolModel", "PoolMessages", "Placement", "MachineLifecycle"]),
@@ -275,7 +276,7 @@ let testTargets: [Target] = [
     .testTarget(
         name: "EndToEndTests",
         dependencies: dependencies([
-            "ovm", "APIClient", "PoolSetup", "PoolModel", "APIDocuments", "ServerEnvironment", "SimulatedHost", "SQLiteStorage",
+            "ovm", "APIClient", "PoolSetup", "PoolModel", "PoolMessages", "APIDocuments", "ServerEnvironment", "SimulatedHost", "SQLiteStorage",
             "OpenSSLTransport",
             "NIOCore",
             "NIOPosix",

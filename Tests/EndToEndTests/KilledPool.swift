@@ -33,8 +33,10 @@ final class KilledPool {
     func directory(_ name: String) -> String { "\(folder)/\(name)" }
 
     /// Starts an agent, also after it was killed.
-    func start(_ name: String) throws {
-        agents[name] = try scene.start("agent", "run", "--data", directory(name), "--log-level", "error")
+    ///
+    /// - Parameter program: the path of another program than the one that was built.
+    func start(_ name: String, program: String? = nil) throws {
+        agents[name] = try scene.start("agent", "run", "--data", directory(name), "--log-level", "error", program: program)
     }
 
     /// Kills an agent as in a crash, and waits until it is gone.

@@ -12,12 +12,12 @@ let strict: [SwiftSetting] = [
 
 let deque = Target.Dependency.product(name: "DequeModule", package: "swift-collections")
 
-func module(_ name: String, mayImport: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: mayImport, path: "Sources/Core/\(name)", exclude: ["DESIGN.md"], swiftSettings: strict)
+func module(_ name: String, layer: String = "Core", mayImport: [Target.Dependency] = []) -> Target {
+    .target(name: name, dependencies: mayImport, path: "Sources/\(layer)/\(name)", exclude: ["DESIGN.md"], swiftSettings: strict)
 }
 
 func tests(of name: String, exclude: [String] = []) -> Target {
-    let modules = ["PoolModel", "RaftCore", "Placement", "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "AgentCore"]
+    let modules = ["PoolModel", "RaftCore", "Placement", "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "AgentCore", "PoolMessages"]
     return .testTarget(
         name: "\(name)Tests", dependencies: modules.map { Target.Dependency(stringLiteral: $0) }, path: "\(name)Tests", exclude: exclude,
         swiftSettings: strict)
@@ -32,7 +32,8 @@ let package = Package(
         module("Placement", mayImport: ["PoolModel"]),
         module("MachineLifecycle", mayImport: ["PoolModel"]),
         module("PoolStateMachine", mayImport: ["PoolModel", "Placement", "MachineLifecycle", deque]),
-        module("VMConfigFile"),
+        module("VMConfigFile", mayImport: ["PoolModel"]),
+module("PoolMessages", layer: "Ports", mayImport: ["PoolModel"]),
         module("AgentCore", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", deque]),
         .executableTarget(
             name: "CoreBenchmark", dependencies: ["Placement", "PoolModel", "PoolStateMachine"], path: "CoreBenchmark",

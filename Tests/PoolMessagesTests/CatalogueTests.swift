@@ -1,0 +1,110 @@
+import Foundation
+import PoolMessages
+import PoolModel
+import Testing
+
+@Suite("The catalogue and the code agree")
+struct CatalogueTests {
+    private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+    private static let root = folder.deletingLastPathComponent().deletingLastPathComponent()
+
+    /// The texts of the Swift files below a folder, by their paths.
+    private static func sources(in folder: String) throws -> [(path: String, text: String)] {
+        let base = root.appending(path: folder).path
+        return try FileManager.default.subpathsOfDirectory(atPath: base).filter { $0.hasSuffix(".swift") }.map {
+            ($0, try String(contentsOfFile: "\(base)/\($0)", encoding: .utf8))
+        }
+    }
+
+    /// The codes by the names of their constants.
+    private static func declarations() throws -> [String: String] {
+        let text = try sources(in: "Sources/Core/PoolModel/Messages").map(\.text).joined()
+        let found = text.matches(of: /let (\w+) = Message\(\s*code: "([a-z0-9-]+)"\)/)
+        return Dictionary(uniqueKeysWithValues: found.map { (String($0.1), String($0.2)) })
+    }
+
+    private static func argumentNames(in template: String) -> Set<String> { Set(template.matches(of: /\{(\w+)/).map { String($0.1) }) }
+
+    /// Each use of a constant in the sources, as the labels of its arguments. A member of another type with the same name is among them.
+    private static func uses(of names: Set<String>) throws -> [String: [Set<String>]] {
+        var uses: [String: [Set<String>]] = [:]
+        for (path, text) in try sources(in: "Sources") where !["/Messages/", "/Words/", "/Generated/"].contains(where: path.contains) {
+            let bytes = Array(text.utf8)
+            for dot in bytes.indices where bytes[dot] == UInt8(ascii: ".") {
+                let word = bytes[(dot + 1)...].prefix(while: isInWord)
+                let name = String(decoding: word, as: UTF8.self)
+                if names.contains(name) { uses[name, default: []].append(labels(ofCall: bytes[word.endIndex...])) }
+            }
+        }
+        return uses
+    }
+
+    private static func isInWord(_ byte: UInt8) -> Bool { (97...122).contains(byte | 32) || (48...57).contains(byte) }
+
+    /// - Parameter call: the text from the opening parenthesis on. Without one, there are no labels.
+    private static func labels(ofCall call: ArraySlice<UInt8>) -> Set<String> {
+        guard call.first == UInt8(ascii: "(") else { return [] }
+        var (depth, outer) = (0, [UInt8]())
+        for byte in call {
+            if "([{".utf8.contains(byte) { depth += 1 } else if ")]}".utf8.contains(byte) { depth -= 1 }
+            if depth == 0 { break }
+            if depth == 1 { outer.append(byte) }
+        }
+        return Set(String(decoding: outer, as: UTF8.self).matches(of: /[(,]\s*(\w+):/).map { String($0.1) })
+    }
+
+    @Test("each code has words, and no two constants have the same code")
+    func isComplete() throws {
+        #expect(try Self.declarations().values.sorted() == Catalogue.texts.keys.sorted())
+    }
+
+    @Test("each code is used, and its calls give the arguments that its words show")
+    func matchesCalls() throws {
+        let declarations = try Self.declarations()
+        let uses = try Self.uses(of: Set(declarations.keys))
+
+        for (name, code) in declarations {
+            let shown = Self.argumentNames(in: Catalogue.texts[code] ?? "")
+            let given = (uses[name] ?? []).filter { !$0.isDisjoint(with: shown) }.reduce(into: Set<String>()) { $0.formUnion($1) }
+            #expect(uses[name] != nil, "nothing uses \(name)")
+            #expect(given == shown, "\(name)")
+        }
+    }
+
+    @Test("each template accepts each kind of value, because another agent may have made the message")
+    func acceptsAllValues() {
+        let values: [MessageValue] = [
+            .text(""), .number(.min), .number(.max), .flag, .mebibytes(Mebibytes(1)), .rate(KilobitsPerSecond(1)), .list([]),
+            .list([.list([.flag]), .message(.empty)]), .message(Message(code: "unknown")),
+        ]
+        for (code, template) in Catalogue.texts {
+            let names = Self.argumentNames(in: template)
+            for value in values {
+                let words = Message(code: code, arguments: names.map { Message.Argument($0, value) }).words
+                #expect(!words.contains("{") && !words.contains("=>"), "\(code): \(words)")
+            }
+        }
+    }
+
+    @Test("the words are those of the golden file, which shows each message with all its arguments")
+    func matchesGolden() throws {
+        var lines: [String] = []
+        for (code, template) in Catalogue.texts.sorted(by: { $0.key < $1.key }) {
+            let arguments = Self.argumentNames(in: template).map { Message.Argument($0, .text("<\($0)>")) }
+            let wording = Message(code: code, arguments: arguments).wording
+            lines.append("\(code): \(wording.whole)")
+            guard let remedy = wording.remedy, remedy.text != remedy.commandLine || remedy.action != nil else { continue }
+            lines.append("    [\([remedy.action, remedy.target].compactMap(\.self).joined(separator: " "))] \(remedy.text)")
+        }
+        let file = Self.folder.appending(path: "Golden/messages.txt")
+        let text = lines.map { $0.trimmingSuffix + "\n" }.joined()
+        if ProcessInfo.processInfo.environment["OVM_WRITE_GOLDEN"] == "1" { try Data(text.utf8).write(to: file) }
+
+        let kept = try String(contentsOf: file, encoding: .utf8)
+        #expect(Set(text.split(separator: "\n")).symmetricDifference(kept.split(separator: "\n")) == [])
+    }
+}
+
+extension String {
+    fileprivate var trimmingSuffix: String { hasSuffix(" ") ? String(dropLast()) : self }
+}
