@@ -276,7 +276,8 @@ let testTargets: [Target] = [
     .testTarget(
         name: "EndToEndTests",
         dependencies: dependencies([
-            "ovm", "APIClient", "PoolSetup", "PoolModel", "PoolMessages", "APIDocuments", "ServerEnvironment", "SimulatedHost", "SQLiteStorage",
+            "ovm", "APIClient", "PoolSetup", "PoolModel", "PoolMessages", "APIDocuments", "ServerEnvironment", "SimulatedHost",
+            "SQLiteStorage",
             "OpenSSLTransport",
             "NIOCore",
             "NIOPosix",

@@ -98,9 +98,9 @@ final class ProgramScene {
 
     /// Starts the program, which runs until the scene ends.
     func start(_ arguments: String..., clock: Int = 0, program: String? = nil) throws -> Process {
-let process = Process()
-try setClock(of: process, ahead: clock)
-process.executableURL = URL(filePath: try program ?? Self.executable)
+        let process = Process()
+        try setClock(of: process, ahead: clock)
+        process.executableURL = URL(filePath: try program ?? Self.executable)
         process.arguments = arguments
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice

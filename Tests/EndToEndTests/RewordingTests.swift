@@ -64,8 +64,8 @@ struct RewordingTests {
     /// Makes 200 log entries.
     private static func write(_ value: String, with client: PoolClient) async throws {
         try await withThrowingDiscardingTaskGroup { group in
-            for writer in 0..<8 {
-                group.addTask { for number in 0..<25 { _ = try await client.putTag("load/\(writer)", "\(number)\(value)", on: "web01") } }
+            for writer in 0..<40 {
+                group.addTask { for number in 0..<5 { _ = try await client.putTag("load/\(writer)", "\(number)\(value)", on: "web01") } }
             }
         }
     }
@@ -80,7 +80,7 @@ struct RewordingTests {
             let outcome = try pool.scene.run(arguments + ["--pool", "\(pool.folder)/pool.json"])
             try #require(outcome.status == 0, "\(arguments): \(outcome.errors)")
         }
-        
+
         while try await Self.metric("ovm_raft_snapshot_index", of: reworded) == 0 {
             try await Self.write(String(repeating: "x", count: PoolLimits.tagValueBytes - 2), with: usual)
         }

@@ -206,7 +206,7 @@ struct DeviceTests {
         arguments: [
             (DeviceChangeKind.attachDisk, Message.diskOutsideStorage(path: "/elsewhere/data.img")),
             (.attachInterface, Message.lacksBridge(bridge: "xenbr9")),
-            (.attachInterface, Message.bridgeTooSlowForInterface(server: "alpha", free: KilobitsPerSecond(999_000), bridge: "xenbr0")),
+            (.attachInterface, Message.bridgeTooSlowForInterface(server: "alpha", free: KilobitsPerSecond(1_000_000), bridge: "xenbr0")),
         ])
     func refusesWithoutRoom(kind: DeviceChangeKind, reason: Message) throws {
         var pool = try Machine()

@@ -175,7 +175,7 @@ struct MachineVolumeTests {
 
         let message = Self.message(pool.scene.apply(.startMachine(machine.id)))
 
-        #expect(message.includes(.makeSmaller(vm: "giant", mebibytes: 8_000, virtualCPUs: 32)))
+        #expect(message.includes(.makeSmaller(vm: "giant", mebibytes: 8_000, virtualCPUs: 64)))
     }
 
     @Test("a machine with volumes runs on exactly the servers that see their repository, also if their folder is not shared")

@@ -117,6 +117,6 @@ struct PoolViewTests {
         #expect(changes.allSatisfy { $0.includes(.addedToRules(rules: [Message.hiddenRule])) })
         #expect(events.count { $0.kind == "vm-changed" } == 2)
         guard case .refused(let refusal) = refused else { return #expect(Bool(false), "\(refused)") }
-        #expect(refusal.type == .ruleContradicts && !refusal.message.description.contains("hidden"))
+        #expect(refusal.type == .ruleContradicts && refusal.message.includes(.contradictsHiddenRule) && refusal.message["other"] == nil)
     }
 }

@@ -17,7 +17,9 @@ func module(_ name: String, layer: String = "Core", mayImport: [Target.Dependenc
 }
 
 func tests(of name: String, exclude: [String] = []) -> Target {
-    let modules = ["PoolModel", "RaftCore", "Placement", "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "AgentCore", "PoolMessages"]
+    let modules = [
+        "PoolModel", "RaftCore", "Placement", "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "AgentCore", "PoolMessages",
+    ]
     return .testTarget(
         name: "\(name)Tests", dependencies: modules.map { Target.Dependency(stringLiteral: $0) }, path: "\(name)Tests", exclude: exclude,
         swiftSettings: strict)
@@ -33,7 +35,7 @@ let package = Package(
         module("MachineLifecycle", mayImport: ["PoolModel"]),
         module("PoolStateMachine", mayImport: ["PoolModel", "Placement", "MachineLifecycle", deque]),
         module("VMConfigFile", mayImport: ["PoolModel"]),
-module("PoolMessages", layer: "Ports", mayImport: ["PoolModel"]),
+        module("PoolMessages", layer: "Ports", mayImport: ["PoolModel"]),
         module("AgentCore", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", deque]),
         .executableTarget(
             name: "CoreBenchmark", dependencies: ["Placement", "PoolModel", "PoolStateMachine"], path: "CoreBenchmark",
