@@ -98,6 +98,6 @@ struct BoundTests {
         #expect(afterTooFar == PoolTime(milliseconds: 1_000))
         #expect(newest() == PoolTime(milliseconds: 31_000))
         #expect(scene.core.state.poolTime == PoolTime(milliseconds: 31_000))
-        #expect(warnings(scene).count { $0.includes(.peerClockAhead(server: 2, seconds: 30)) } == 1)
+        #expect(warnings(scene).count { $0.includes(.peerClockAhead(server: "2", seconds: 30)) } == 1)
     }
 }

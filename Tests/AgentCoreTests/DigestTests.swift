@@ -68,7 +68,7 @@ struct DigestTests {
         #expect(early == [])
         #expect(right.core.comparedDigests == 1 && right.halts == [])
         #expect(wrong.halts.count == 1)
-        #expect(wrong.halts.first?.includes(.dataDiffersFromMaster(master: 2)) == true)
+        #expect(wrong.halts.first?.includes(.dataDiffersFromMaster(master: "2")) == true)
     }
 
     @Test("a voter sends its digest to all peers, and a learner sends none")
@@ -104,7 +104,7 @@ struct DigestTests {
 
         #expect(afterOne == [])
         #expect(scene.halts.count == 1)
-        #expect(scene.halts.first?.includes(.dataDiffersFromMajority(majority: [2, 3])) == true)
+        #expect(scene.halts.first?.includes(.dataDiffersFromMajority(majority: ["2", "3"])) == true)
     }
 
     @Test("a server with the state of the majority continues although the master's state differs, and logs that")
@@ -117,7 +117,7 @@ struct DigestTests {
         Self.follow(upTo: 1_000, in: &scene)
 
         #expect(scene.halts == [])
-        #expect(notices(scene).filter { $0.includes(.dataOfPeerDiffers(server: 2)) }.count == 1)
+        #expect(notices(scene).filter { $0.includes(.dataOfPeerDiffers(server: "2")) }.count == 1)
     }
 
     @Test("a follower whose state differs from the master's halts if no majority decides in time")
