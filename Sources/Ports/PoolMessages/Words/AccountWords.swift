@@ -50,7 +50,9 @@ enum AccountWords {
         => Users may attach only raw disks. Convert the disk file with [`ovm disk import FILE`|“Upload”], and use the path of the new \
         disk.{otherSettings? Remove the other listed settings.} If you cannot, ask an administrator to make this change.{@disk-import}
         """,
-        .createDiskInstead: "=> Create a new disk with `ovm disk create`, or ask an administrator to make this change.{@disk-create}",
+        .createDiskInstead: """
+        => Create a new disk[ with `ovm disk create`], or ask an administrator to make this change.{@disk-create}
+        """,
         .diskAndSettingsNeedAdministrator: """
         Only an administrator may use {paths} as a disk. => The vm.cfg also has settings that only an administrator may choose \
         ({settings:semicolons}). Ask an administrator to make this change.
@@ -171,27 +173,27 @@ enum AccountWords {
         edit`|“Configuration”], or ask a manager.{@vm-edit}
         """,
         .shareOfMachinesUsed: """
-        Your group or account has used its share of the pool's virtual machines. => Delete a machine with `ovm vm rm`, or ask a \
+        Your group or account has used its share of the pool's virtual machines. => Delete a machine[ with `ovm vm rm`], or ask a \
         manager.{@vm-rm}
         """,
         .shareOfRulesUsed: """
-        Your group or account has used its share of the pool's placement rules. => Delete a rule with `ovm rule rm`, or ask a \
+        Your group or account has used its share of the pool's placement rules. => Delete a rule[ with `ovm rule rm`], or ask a \
         manager.{@rule-rm}
         """,
         .shareOfStorageTasksUsed: """
-        Your group or account has used its share of the pool's storage tasks. => Wait until some tasks of `ovm task ls` have ended, or ask \
-        a manager.{@task-ls}
+        Your group or account has used its share of the pool's storage tasks. => Wait until some tasks[ of `ovm task ls`] have ended, or \
+        ask a manager.{@task-ls}
         """,
         .shareOfTagsUsed: """
-        Your group or account has used its share of the pool's space for tags. => Delete tags with `ovm vm tag rm`, or ask a \
+        Your group or account has used its share of the pool's space for tags. => Delete tags[ with `ovm vm tag rm`], or ask a \
         manager.{@vm-tag-rm}
         """,
         .shareOfTemplatesUsed: """
-        Your group or account has used its share of the pool's templates. => Delete a template with `ovm template rm`, or ask a \
+        Your group or account has used its share of the pool's templates. => Delete a template[ with `ovm template rm`], or ask a \
         manager.{@template-rm}
         """,
         .shareOfVolumesUsed: """
-        Your group or account has used its share of the pool's disks and ISO files. => Delete a disk with `ovm disk rm`, or ask a \
+        Your group or account has used its share of the pool's disks and ISO files. => Delete a disk[ with `ovm disk rm`], or ask a \
         manager.{@disk-rm}
         """,
         .singleSignOnChanged: "Account {account} {removed?is no longer allowed to use single sign-on|can now log in with single sign-on}.",

@@ -188,8 +188,8 @@ enum MachineWords {
         .pausedCannotSuspend: "A paused virtual machine cannot be suspended. => Unpause it, then try again.",
         .pausedDevicesUnchangeable: "The devices of a paused virtual machine cannot be changed. => Unpause the machine first.",
         .preferredServerRemoved: """
-        Server {server} is listed as a preferred server, but was removed from the pool. => Choose another preferred server from `ovm \
-        server ls`.{@server-ls}
+        Server {server} is listed as a preferred server, but was removed from the pool. => Choose another preferred server[ from `ovm \
+        server ls`].{@server-ls}
         """,
         .preferredServersSet: "Its preferred {servers>1?servers are|server is} now {rest?{servers} and {rest} more|{servers:and}}.",
         .processorsOutOfRange:

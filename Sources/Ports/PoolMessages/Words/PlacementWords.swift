@@ -161,7 +161,9 @@ enum PlacementWords {
         => {root?Mount {root} on a running server|Bring server {server} back into service}. Or discard the machine's saved memory with a \
         forced stop[ (`ovm vm stop {vm} --force`)], then start the machine.{@vm-force-stop {vm}}
         """,
-        .replaceDeletedDisk: "=> Use another disk for the virtual machine. For details, run `ovm disk show {volume}`.{@disk-show {volume}}",
+        .replaceDeletedDisk: """
+        => Use another disk for the virtual machine.[ For details, run `ovm disk show {volume}`.]{@disk-show {volume}}
+        """,
         .replaceFailedDisk: "=> Use another disk for the virtual machine. [`ovm disk show {volume}` shows the error.]{@disk-show {volume}}",
         .restartInsteadOfMigration: """
         => Instead of migrating the machine, stop it[ (`ovm vm stop {vm}`)] and start it again[ (`ovm vm start {vm}`)]. The pool then \

@@ -41,7 +41,9 @@ enum PoolWords {
         .noSuchMachine: "There is no virtual machine {vm}. => [`ovm vm ls` lists the virtual machines.]{@vm-ls}",
         .noSuchRule: "There is no rule \"{rule}\". => [`ovm rule ls` lists the rules.]{@rule-ls}",
         .noSuchServer: "There is no server {server} in the pool. => [`ovm server ls` lists the servers.]{@server-ls}",
-        .noSuchTask: "There is no task {task}. => The pool keeps only the newest {limit} tasks, and `ovm task ls` lists them.{@task-ls}",
+        .noSuchTask: """
+        There is no task {task}. => The pool keeps only the newest {limit} tasks[, and `ovm task ls` lists them].{@task-ls}
+        """,
         .objectChangedMeanwhile: """
         The object has changed since you read it (version {expected}, now {version}). => Check the current state, then repeat the change.
         """,
@@ -54,7 +56,9 @@ enum PoolWords {
         {path} is inside the allowed folder {folder}. => You can only disallow the whole folder[: `ovm pool set --disallow-disk-path \
         {folder:shell}`].{@pool-set}
         """,
-        .pathIsNotAllowed: "{path} is not one of the allowed paths. => Run `ovm pool settings` to see these paths.{@pool-settings}",
+        .pathIsNotAllowed: """
+        {path} is not one of the allowed paths. => [Run `ovm pool settings`|Open the settings] to see these paths.{@pool-settings}
+        """,
         .poolAlreadyExists: "The pool already exists. => Nothing needs to be done.",
         .poolClockCorrected: """
         The pool's internal clock was {seconds:span} ahead, and has been corrected. The expiry dates of recently created tokens and \
@@ -100,14 +104,17 @@ enum PoolWords {
         .tooManyPathsInRequest: "The request is too large, because it lists too many paths.",
         .voterLimitChanged: "The maximum number of servers that vote for the master was changed from {former} to {limit}.",
         .voterLimitInvalid: "The maximum number of voting servers cannot be {limit}. => Choose 1, 3, 5 or 7.",
-        .voterNotConnected:
-            "Server {server} is not connected, so it cannot vote. => Choose among the active servers of `ovm server ls`.{@server-ls}",
+        .voterNotConnected: """
+        Server {server} is not connected, so it cannot vote. => Choose among the active servers[ of `ovm server ls`].{@server-ls}
+        """,
         .voterReplacementChanged: "The setting --voter-replacement was changed from {former} s to {seconds} s.",
         .voterReplacementOutOfRange:
             "The setting `voter-replacement` must be from 10 seconds to 30 days. => Choose a delay in this range, in whole seconds.",
         .votersChosen: "The chosen voters are now {servers:and}.",
         .votersChosenByPool: "The pool now chooses its voters itself.",
-        .votersInvalid: "The voters must be 1, 3, 5 or 7 different servers. => Choose them from `ovm server ls`.{@server-ls}",
+        .votersInvalid: """
+        The voters must be 1, 3, 5 or 7 different servers. => Choose them from [`ovm server ls`|the list of servers].{@server-ls}
+        """,
         .webCertificateRemoved: "The query port no longer shows a certificate of the organisation.",
         .webCertificateSet: "The query port now shows the certificate for {names}.",
     ]

@@ -23,10 +23,12 @@ enum RuleWords {
         """,
         .machineNotInRule: """
         Rule "{rule}" does not list virtual machine {vm} by name, so nothing was removed. => If the rule selects the machine by a tag, \
-        remove that tag from the machine. See `ovm rule show {rule}`.{@rule-show {rule}}
+        remove that tag from the machine.[ See `ovm rule show {rule}`.]{@rule-show {rule}}
         """,
         .machinesWithTag: "machines with the tag \"{tag}\"",
-        .noSuchRuleMember: "There is no virtual machine {vm}. => Check the name with `ovm vm ls`.{@vm-ls}",
+        .noSuchRuleMember: """
+        There is no virtual machine {vm}. => Check the name[ with `ovm vm ls`].{@vm-ls}
+        """,
         .otherMachines: "{count=1?one other machine|{count} other machines}",
         .removedFromRule: "Removed from the rule: {members:and}.",
         .ruleEffect: "The rule {effect}.",
@@ -55,7 +57,8 @@ enum RuleWords {
         The tag "{tag}" cannot be added to rule "{rule}" and removed from that rule at the same time. => Choose only one of these changes.
         """,
         .tagNotInRule: """
-        The tag "{tag}" is not part of rule "{rule}", so the rule was not changed. => See `ovm rule show {rule}`.{@rule-show {rule}}
+        The tag "{tag}" is not part of rule "{rule}", so the rule was not changed. => See [`ovm rule show {rule}`|the rule].{@rule-show \
+        {rule}}
         """,
         .tooManyMachinesInRule: "A rule can list at most {limit} virtual machines. => Select the machines by a tag instead.",
         .tooManyRuleChanges: "One request can change at most {limit} rules. => Use several requests.",

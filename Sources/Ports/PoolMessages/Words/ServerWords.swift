@@ -70,7 +70,9 @@ enum ServerWords {
         The join token was used by another server. => Create a new token on a server of the pool[: `ovm pool token \
         create`].{@pool-token-create}
         """,
-        .lastServer: "The last server of a pool cannot be removed. => First add another server with `ovm pool join`.{@pool-join}",
+        .lastServer: """
+        The last server of a pool cannot be removed. => First add another server[ with `ovm pool join`].{@pool-join}
+        """,
         .machineExistsTwice: """
         Virtual machine {vm} exists twice, and both copies use the same disks. The pool's copy is on server {poolServer}. The other copy \
         runs outside the pool's control, as domain {domain} on server {server}. => Stop one copy immediately. [`ovm vm stop {vm}`|“Stop”] \

@@ -61,7 +61,9 @@ enum StorageWords {
         You need the role `manager` to import a file from a URL. => Without that role, you can download the file to your computer and then \
         upload it.
         """,
-        .earlierStepFailed: "Task {task} failed or was cancelled. => `ovm task show {task}` has the details.{@task-show {task}}",
+        .earlierStepFailed: """
+        Task {task} failed or was cancelled. => [`ovm task show {task}`|That task] has the details.{@task-show {task}}
+        """,
         .ejectMediumFirst: "=> Eject the CD[: `ovm vm cd eject {vm}`].{@vm-cd-eject {vm}}",
         .fileKept: "The file was kept, because the pool did not make it. => [`ovm storage check` lists such files.]{@storage-check}",
         .firstBootAddressInvalid: "{field:firstBoot} is invalid. => Enter an IP address such as {field=address?10.0.0.7/24|10.0.0.1}.",
@@ -150,8 +152,8 @@ enum StorageWords {
         .repositoryOvercommitted: """
         The disks in repository "{repository}" may have {allocationLimit} together ({limitPercent} % of its capacity), but they have \
         {allocated}, and this request adds {size}. => Choose a smaller size, delete disks, {raisable?or let a manager raise the limit[: \
-        `ovm storage set {repository} --overcommit {percent}`]{@storage-set {repository}}|or choose a larger repository from `ovm storage \
-        ls`}.
+        `ovm storage set {repository} --overcommit {percent}`]{@storage-set {repository}}|or choose a larger repository[ from `ovm \
+        storage ls`]}.
         """,
         .repositoryPathInvalid: "The path of the repository is invalid. => Enter a short, absolute path without \"..\", such as /OVS/main.",
         .repositoryPrepared: "The repository is ready.",
@@ -180,8 +182,8 @@ enum StorageWords {
             "The server that received this task cannot manage storage. => Add a server that has the role `utility`.[ To begin, create a join token: `ovm pool token create --role utility`.]{@pool-token-create}",
         .serverHasStorageTask: "Server {server} cannot be removed, because it has not finished storage task {task}. => {remedy}",
         .serverLacksUtilityRole: """
-        Server {server} lacks the role `utility`, so it cannot add a repository. => Choose a server with that role from `ovm server \
-        ls`.{@server-ls}
+        Server {server} lacks the role `utility`, so it cannot add a repository. => Choose a server with that role[ from `ovm server \
+        ls`].{@server-ls}
         """,
         .serverRemovedBeforePreparing: "Server {server} was removed from the pool before it could prepare the repository.",
         .serverWorksOn: "Server {server} is {work:storageWork} {object}.",
