@@ -64,7 +64,7 @@ struct AccountRouteTests {
         #expect(try permanent.document(AccountDocument.self).expiresAt == nil)
         #expect(try permanent.document(AccountDocument.self).groups == [])
         let mistyped = try await scene.send("PATCH", "/v1/accounts/ulla", #"{"addGroups": ["shpo"]}"#)
-        #expect(mistyped.problem?.detail.contains(#""shop"?"#) == true)
+        #expect(mistyped.problem?.whole.contains(#""shop"?"#) == true)
         #expect(try await scene.send("PATCH", "/v1/accounts/admin", #"{"isLocked": true}"#).status == 409)
     }
 

@@ -13,19 +13,21 @@ struct MachineRouteTests {
     @Test(
         "a write to an unknown name gets the most similar name, with and without a key",
         arguments: [
-            ("POST", "/v1/vms/wbe01/start", #"There is no virtual machine "wbe01". Did you mean "web01"? For a list, use GET /v1/vms."#),
-            ("DELETE", "/v1/servers/alhpa", #"There is no server "alhpa". Did you mean "alpha"? For a list, use GET /v1/servers."#),
-            ("DELETE", "/v1/rules/x", #"There is no rule "x". For a list, use GET /v1/rules."#),
+            ("POST /v1/vms/wbe01/start", UnknownName(noun: "virtual machine", quotedName: #""wbe01""#, nearest: "web01"), "vm-ls"),
+            ("DELETE /v1/servers/alhpa", UnknownName(noun: "server", quotedName: #""alhpa""#, nearest: "alpha"), "server-ls"),
+            ("DELETE /v1/rules/x", UnknownName(noun: "rule", quotedName: #""x""#, nearest: nil), "rule-ls"),
         ])
-    func namesWhatIsUnknown(method: String, path: String, detail: String) async throws {
+    func namesWhatIsUnknown(request: String, unknown: UnknownName, action: String) async throws {
+        let (method, path) = (String(request.prefix { $0 != " " }), String(request.drop { $0 != "/" }))
         let scene = try await Scene()
         _ = try await scene.createMachine()
 
         let plain = try await scene.send(method, path)
         let keyed = try await scene.send(method, path, headers: ["idempotency-key": "0b2e4a52-6a0e-4f8e-9f43-4a7a1c3f7d10"])
 
-        #expect(plain.problem?.whole == detail)
-        #expect(keyed.problem?.whole == detail)
+        for problem in [plain.problem, keyed.problem] {
+            #expect(problem.flatMap(UnknownName.init) == unknown && problem?.remedy?.action == action)
+        }
         #expect(keyed.problem?.kind == .notFound)
     }
 

@@ -58,7 +58,7 @@ struct ProgressRouteTests {
         let pool: PoolDocument = try await scene.send("GET", "/v1/pool").document()
 
         #expect(task.status == "running" && task.progress?.phase == "waiting for its server")
-        #expect(task.cause?.contains("ovm server declare-dead beta") == true)
+        #expect(task.remedy?.action == "server-declare-dead" && task.remedy?.target == "beta")
         #expect(pool.blockedReasons?.first?.contains("ovm server declare-dead beta") == true)
     }
 

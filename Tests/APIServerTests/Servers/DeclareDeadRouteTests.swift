@@ -39,7 +39,8 @@ struct DeclareDeadRouteTests {
     func showsNextStep() async throws {
         let scene = try await Self.lostServer()
         func blockedReason() async throws -> String {
-            try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self).blockedReason ?? "none"
+            let beta = try await scene.send("GET", "/v1/servers/beta").document(ServerDocument.self)
+            return beta.blockedReason?.followed(by: beta.remedy) ?? "none"
         }
         func toDo() async throws -> [String]? { try await scene.send("GET", "/v1/pool").document(PoolDocument.self).blockedReasons }
 
