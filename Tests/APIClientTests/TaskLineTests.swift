@@ -47,10 +47,15 @@ struct TaskLineTests {
 
     @Test("the error of a task says what became of the task, unless the cause already does")
     func saysOutcome() {
-        func error(_ status: String, _ cause: String?) -> String { TaskText.sentence(ofUnsuccessful: task(status, cause: cause)) }
+        func error(_ status: String, _ cause: String?, code: String? = nil) -> String {
+            var ended = task(status, cause: cause)
+            ended.code = code
+            return TaskText.sentence(ofUnsuccessful: ended)
+        }
 
         #expect(error("failed", "Server xen1 was declared dead.") == "Task 7 (stop web01) failed. Server xen1 was declared dead.")
-        #expect(error("failed", "The stop failed. Xen does not answer.") == "The stop failed. Xen does not answer.")
+        #expect(
+            error("failed", "The stop failed. Xen does not answer.", code: "operation-failed") == "The stop failed. Xen does not answer.")
         #expect(error("cancelled", nil) == "Task 7 (stop web01) was cancelled.")
     }
 

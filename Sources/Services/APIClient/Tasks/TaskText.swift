@@ -56,9 +56,11 @@ package enum TaskText {
     private static let causesWithOutcome: [String: [Message]] = [
         PoolTaskState.failed.rawValue: [
             .startHasFailed, .startFailedWithoutCause, .startWasInterrupted, .automaticStartsFailed, .automaticStartsFailedAlike,
+            .operationFailed, .migrationEnded, .migrationEndedInPlace, .earlierStepFailed,
         ],
         PoolTaskState.cancelled.rawValue: [
             .taskWasCancelled, .startCancelled, .startWasCancelled, .cancelledBeforeDelivery, .cancelledPartway, .migrationCancelledByStop,
+            .startCancelledOnServer, .storageTaskCancelled,
         ],
     ]
 
