@@ -9,8 +9,10 @@ enum MigrationWords {
         Virtual machine {vm} is busy with another operation ({operation:noun}). => Wait until the current operation is done{task?[ (`ovm \
         task watch {task}`)]{@task-watch {task}}}, then migrate the machine.
         """,
-        .cannotMigrateInStatus:
-            "Virtual machine {vm} cannot migrate, because its status is {status}. => [To {operation} the machine, run `ovm vm {operation} {vm}`.]{@vm-{operation} {vm}}",
+        .cannotMigrateInStatus: """
+        Virtual machine {vm} cannot migrate, because its status is {status}. => [To {operation} the machine, run `ovm vm {operation} \
+        {vm}`.]{@vm-{operation} {vm}}
+        """,
         .guestStillOnSource: "The hypervisor reported success, but the guest still runs on the source server.",
         .hasMigrated: "Virtual machine {vm} has migrated from server {source} to server {target}.",
         .machineHasLeftover:

@@ -13,8 +13,10 @@ enum PoolWords {
         """,
         .authorityWasReplaced: "The pool has a new certificate authority. Unused join tokens are no longer valid.",
         .certificateSizeInvalid: "The certificate chain or its key is empty or too large. => Send at most 32 KiB for each.",
-        .commandNeedsFormat:
-            "This command needs data format {needed}, but the pool uses format {version}. => Install the newest agent on all servers, then try again.",
+        .commandNeedsFormat: """
+        This command needs data format {needed}, but the pool uses format {version}. => Install the newest agent on all servers, then \
+        try again.
+        """,
         .diskPathAllowed: "Accounts with the role `user` or `manager` are now allowed to attach disk files from {path}.",
         .diskPathDisallowed: "Accounts with the role `user` or `manager` are no longer allowed to attach disk files from {path}.",
         .diskPathStillCovered: """

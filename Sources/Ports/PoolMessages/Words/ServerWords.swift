@@ -27,8 +27,10 @@ enum ServerWords {
         Server {server} was declared dead while it was still running. Each of its virtual machines may now be running twice: on {server} \
         and on another server. => Reboot {server} to stop all virtual machines on it.
         """,
-        .excludedByRecovery:
-            "Server {server} cannot connect, because `ovm pool recover` has excluded it from the pool. => [Run `ovm server remove {server}`|Choose “Remove from the pool”]. Then the server can join again with an empty data directory.{@server-remove {server}}",
+        .excludedByRecovery: """
+        Server {server} cannot connect, because `ovm pool recover` has excluded it from the pool. => [Run `ovm server remove \
+        {server}`|Choose “Remove from the pool”]. Then the server can join again with an empty data directory.{@server-remove {server}}
+        """,
         .factsTooLarge: """
         The names of the server's network cards, bridges and storage roots are {bytes} bytes long in total, but the limit is {limit}. => \
         Use fewer or shorter names on the server.
@@ -98,8 +100,10 @@ enum ServerWords {
         A copy of virtual machine {vm} was running outside the pool's control, as domain {domain} on server {server}. That copy has \
         stopped.
         """,
-        .rebootOrRemove:
-            "=> Reboot server {server} to bring it back into the pool. If the server is gone for good, [run `ovm server remove {server}`|choose “Remove from the pool”].{@server-remove {server}}",
+        .rebootOrRemove: """
+        => Reboot server {server} to bring it back into the pool. If the server is gone for good, [run `ovm server remove \
+        {server}`|choose “Remove from the pool”].{@server-remove {server}}
+        """,
         .rebootedDuringMigration: "rebooted during the migration",
         .reportOfEarlierSession:
             "Server {server} sent a report from an earlier connection to the pool. => The report was ignored. No action is needed.",

@@ -178,8 +178,10 @@ enum StorageWords {
         template rm {template}`].{@template-rm {template}}
         """,
         .repositoryWasRemoved: "Repository \"{repository}\" was removed from the pool. Its files were kept.",
-        .serverCannotManageStorage:
-            "The server that received this task cannot manage storage. => Add a server that has the role `utility`.[ To begin, create a join token: `ovm pool token create --role utility`.]{@pool-token-create}",
+        .serverCannotManageStorage: """
+        The server that received this task cannot manage storage. => Add a server that has the role `utility`.[ To begin, create a join \
+        token: `ovm pool token create --role utility`.]{@pool-token-create}
+        """,
         .serverHasStorageTask: "Server {server} cannot be removed, because it has not finished storage task {task}. => {remedy}",
         .serverLacksUtilityRole: """
         Server {server} lacks the role `utility`, so it cannot add a repository. => Choose a server with that role[ from `ovm server \
