@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Glibc
 import NIOCore
 
 /// A request to a served host, as one line of JSON.
@@ -111,18 +112,25 @@ struct LineCutter: Sendable {
     ///
     /// - Throws: ``DocumentFault`` if a line is too long.
     mutating func next() throws(DocumentFault) -> ByteBuffer? {
-        let view = buffer.readableBytesView
-        guard let end = view.dropFirst(searched).firstIndex(of: UInt8(ascii: "\n")) else {
-            searched = view.count
+        guard let length = firstLineLength() else {
+            searched = buffer.readableBytes
             guard searched <= SimulatedHostLimits.lineBytes else { throw DocumentFault("one of the messages is too long") }
             return nil
         }
-        let length = end - view.startIndex
         searched = 0
         guard length <= SimulatedHostLimits.lineBytes, let line = buffer.readSlice(length: length) else {
             throw DocumentFault("one of the messages is too long")
         }
         buffer.moveReaderIndex(forwardBy: 1)
         return line
+    }
+
+    /// A debug build needs seconds to search a megabyte with `firstIndex`. A migration then ends in a timeout on a busy computer.
+    private func firstLineLength() -> Int? {
+        buffer.withUnsafeReadableBytes { bytes in
+            guard let start = bytes.baseAddress, let end = memchr(start + searched, Int32(UInt8(ascii: "\n")), bytes.count - searched)
+            else { return nil }
+            return UnsafeRawPointer(end) - start
+        }
     }
 }

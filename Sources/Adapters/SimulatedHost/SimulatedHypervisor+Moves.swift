@@ -159,6 +159,9 @@ struct TravellingText: Sendable {
     private static let mostMemory = 64
     private static let pieceBytes = 64 * 1_024
 
+    /// A piece without its line feed. A debug build compares a whole line much faster than its single bytes.
+    private static let blankLine = ByteBuffer(repeating: UInt8(ascii: " "), count: pieceBytes - 1)
+
     private var piecesLeft: Int
 
     init(memory: Mebibytes) { piecesLeft = min(memory.count, Self.mostMemory) * (1_024 * 1_024 / Self.pieceBytes) }
@@ -182,7 +185,7 @@ struct TravellingText: Sendable {
             lines.append(ByteBuffer(bytes: bytes))
             do throws(DocumentFault) {
                 while let line = try lines.next() {
-                    if line.readableBytesView.allSatisfy({ $0 == UInt8(ascii: " ") }) { continue }
+                    if line == Self.blankLine || line.readableBytesView.allSatisfy({ $0 == UInt8(ascii: " ") }) { continue }
                     guard found == nil, let document = HostLine.decode(TravellingDocument.self, from: line) else {
                         throw DocumentFault("the data has an unknown format")
                     }
