@@ -6,6 +6,15 @@ package enum APIJSON {
     package static let depthLimit = 64
     /// The greatest length of a text to decode, in bytes.
     package static let byteLimit = 64 * 1_048_576
+    /// The greatest number of combining marks in a row, in a request. Unicode's stream-safe format has the same limit (UAX #15).
+    package static let markLimit = 30
+
+    /// Valid JSON that a request must not have.
+    package enum Fault: Error, Hashable {
+        /// Programs disagree about which of the values counts.
+        case repeatedKey(String)
+        case tooManyMarks
+    }
 
     /// Encodes a document. The keys are sorted by their bytes, so equal documents have equal bytes.
     ///
@@ -25,15 +34,15 @@ package enum APIJSON {
         try JSONTreeDecoder(try data.withUnsafeBytes { try JSONParser.parse($0) }).decode(type)
     }
 
-    /// Decodes a document, and lists the keys of its outermost object that the document does not have. Keys with null are not listed.
+    /// Decodes a request, and lists the keys that its document does not have. Keys with null are not listed.
     ///
-    /// - Returns: the document, and the keys in sorted order.
+    /// - Returns: the document, and the paths of the keys in sorted order, such as `disks.0.size`.
+    /// - Throws: `DecodingError`. Its `underlyingError` may be a `Fault`.
     package static func decodeListingUnknownKeys<Document: Decodable>(
         _ type: Document.Type, from bytes: [UInt8]
     ) throws -> (document: Document, unknownKeys: [String]) {
-        let (value, read) = (try bytes.withUnsafeBytes { try JSONParser.parse($0) }, JSONTreeDecoder.ReadKeys())
+        let (value, read) = (try bytes.withUnsafeBytes { try JSONParser.parse($0, isStrict: true) }, JSONTreeDecoder.ReadKeys())
         let document = try JSONTreeDecoder(value, recording: read).decode(type)
-        guard case .object(let members) = value else { return (document, []) }
-        return (document, members.compactMap { $0.value == .null || read.keys.contains($0.key) ? nil : $0.key }.sorted())
+        return (document, read.unread(in: value).sorted())
     }
 }

@@ -3,10 +3,12 @@
 /// Some files are written by people. So a byte order mark is allowed, and a comma after the last element.
 struct JSONParser {
     private let bytes: UnsafeRawBufferPointer
+    /// Whether each `APIJSON.Fault` is an error.
+    private let isStrict: Bool
     private var position = 0
 
-    static func parse(_ bytes: UnsafeRawBufferPointer) throws(DecodingError) -> JSONValue {
-        var parser = JSONParser(bytes: bytes)
+    static func parse(_ bytes: UnsafeRawBufferPointer, isStrict: Bool = false) throws(DecodingError) -> JSONValue {
+        var parser = JSONParser(bytes: bytes, isStrict: isStrict)
         guard bytes.count <= APIJSON.byteLimit else { throw parser.failure("the text is too long") }
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { parser.position = 3 }
         let value = try parser.value(depth: 0)
@@ -24,7 +26,10 @@ struct JSONParser {
                 if peek() == UInt8(ascii: "}") { break }
                 let key = try text()
                 guard takeSign(":") else { throw failure("a colon is missing") }
-                if let first = members.updateValue(try value(depth: depth + 1), forKey: key) { members[key] = first }
+                if let first = members.updateValue(try value(depth: depth + 1), forKey: key) {
+                    guard !isStrict else { throw failure("a key is repeated", .repeatedKey(key)) }
+                    members[key] = first
+                }
             } while takeSign(",")
             guard takeSign("}") else { throw failure("an object does not end") }
             return .object(members)
@@ -89,12 +94,26 @@ struct JSONParser {
                 let text =
                     unescaped.isEmpty ? String(validating: plain, as: UTF8.self) : String(validating: unescaped + plain, as: UTF8.self)
                 guard let text else { throw failure("a text is not UTF-8") }
+                guard !isStrict || !Self.hasTooManyMarks(text) else { throw failure("a letter has too many marks", .tooManyMarks) }
                 return text
             }
             guard take("\\"), let scalar = escape() else { throw failure("a text is invalid") }
             unescaped += plain
             unescaped += scalar.utf8
         }
+    }
+
+    /// Swift sorts the combining marks of a letter whenever it hashes or compares a text. That takes quadratic time.
+    private static func hasTooManyMarks(_ text: String) -> Bool {
+        var count = 0
+        for scalar in text.unicodeScalars {
+            let isMark =
+                scalar.value >= 0x300
+                && (scalar.properties.generalCategory == .nonspacingMark || scalar.properties.canonicalCombiningClass != .notReordered)
+            count = isMark ? count + 1 : 0
+            if count > APIJSON.markLimit { return true }
+        }
+        return false
     }
 
     /// Reads the part after a backslash.
@@ -155,8 +174,9 @@ struct JSONParser {
         return true
     }
 
-    private func failure(_ cause: String) -> DecodingError {
-        .dataCorrupted(DecodingError.Context(codingPath: [], debugDescription: "not JSON at byte \(position): \(cause)"))
+    private func failure(_ cause: String, _ fault: APIJSON.Fault? = nil) -> DecodingError {
+        let description = "not JSON at byte \(position): \(cause)"
+        return .dataCorrupted(DecodingError.Context(codingPath: [], debugDescription: description, underlyingError: fault))
     }
 }
 

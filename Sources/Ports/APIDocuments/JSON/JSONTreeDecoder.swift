@@ -2,7 +2,29 @@
 struct JSONTreeDecoder: Decoder, SingleValueDecodingContainer {
     /// The keys whose values a document has read.
     final class ReadKeys {
-        var keys: Set<String> = []
+        /// By key or by position. Nil if the document has not looked into the value.
+        private var inner: [String: ReadKeys]?
+
+        func open() { inner = inner ?? [:] }
+
+        /// Records a key, and returns the record of its value.
+        func enter(_ key: String) -> ReadKeys {
+            let keys = inner?[key] ?? ReadKeys()
+            inner?[key] = keys
+            return keys
+        }
+
+        /// The paths of the keys that were not read and have a value.
+        func unread(in value: JSONValue) -> [String] {
+            guard let inner else { return [] }
+            let members: [(key: String, value: JSONValue)] =
+                switch value {
+                case .object(let members): Array(members)
+                case .list(let elements): elements.enumerated().map { (String($0.offset), $0.element) }
+                default: []
+                }
+            return members.flatMap { key, value in inner[key]?.unread(in: value).map { "\(key).\($0)" } ?? (value == .null ? [] : [key]) }
+        }
     }
 
     private let value: JSONValue
@@ -23,12 +45,14 @@ struct JSONTreeDecoder: Decoder, SingleValueDecodingContainer {
 
     func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
         guard case .object(let members) = value else { throw mismatch([String: JSONValue].self) }
+        read?.open()
         return KeyedDecodingContainer(ObjectDecoding<Key>(members: members, codingPath: codingPath, read: read))
     }
 
     func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
         guard case .list(let elements) = value else { throw mismatch([JSONValue].self) }
-        return ListDecoding(elements: elements, codingPath: codingPath)
+        read?.open()
+        return ListDecoding(elements: elements, codingPath: codingPath, read: read)
     }
 
     func singleValueContainer() -> any SingleValueDecodingContainer { self }
@@ -101,8 +125,7 @@ private struct ObjectDecoding<Key: CodingKey>: KeyedDecodingContainerProtocol {
         guard let value = members[name] else {
             throw DecodingError.keyNotFound(key, DecodingError.Context(codingPath: codingPath, debugDescription: "the key is missing"))
         }
-        read?.keys.insert(name)
-        return JSONTreeDecoder(value, at: key, in: codingPath)
+        return JSONTreeDecoder(value, at: key, in: codingPath, recording: read?.enter(name))
     }
 
     func contains(_ key: Key) -> Bool { members[key.stringValue] != nil }
@@ -129,6 +152,7 @@ private struct ListDecoding: UnkeyedDecodingContainer {
 
     let elements: [JSONValue]
     let codingPath: [any CodingKey]
+    let read: JSONTreeDecoder.ReadKeys?
     var currentIndex = 0
 
     var count: Int? { elements.count }
@@ -139,7 +163,8 @@ private struct ListDecoding: UnkeyedDecodingContainer {
         guard !isAtEnd else {
             throw DecodingError.valueNotFound(Value.self, DecodingError.Context(codingPath: codingPath, debugDescription: "the list ends"))
         }
-        let value = try body(JSONTreeDecoder(elements[currentIndex], at: Index(intValue: currentIndex), in: codingPath))
+        let (index, read) = (Index(intValue: currentIndex), read?.enter(String(currentIndex)))
+        let value = try body(JSONTreeDecoder(elements[currentIndex], at: index, in: codingPath, recording: read))
         currentIndex += 1
         return value
     }

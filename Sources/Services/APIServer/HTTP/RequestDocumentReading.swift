@@ -31,6 +31,12 @@ enum RequestDocumentReading {
             "The request's body has a value of the wrong type at \(APIRefusal.shown(path(context.codingPath)))."
         case DecodingError.dataCorrupted(let context) where !context.codingPath.isEmpty:
             "The request's body has an invalid value in the field \(APIRefusal.shown(path(context.codingPath)))."
+        case DecodingError.dataCorrupted(let context):
+            switch context.underlyingError as? APIJSON.Fault {
+            case .repeatedKey(let key): "The request's body has the key \(APIRefusal.shown(key)) twice."
+            case .tooManyMarks: "The request's body has a letter with more than \(APIJSON.markLimit) combining marks."
+            case nil: "The request's body is not JSON."
+            }
         default: "The request's body is not JSON."
         }
     }
