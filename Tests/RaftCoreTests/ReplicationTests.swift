@@ -103,6 +103,15 @@ struct ReplicationTests {
         #expect(later.appliedEntries.isEmpty && follower.commitIndex == index(2))
     }
 
+    @Test("a follower that restarts with the whole log commits it by a heartbeat, because the leader has nothing to send (hazard B10)")
+    func commitsAfterRestart() {
+        var follower = node(1, stored(voters(1, 2, 3), terms: [2, 2, 2], term: 2))
+
+        _ = follower.hear(.heartbeat(commit: index(4), round: 1), term: 2, from: 2)
+
+        #expect(follower.commitIndex == index(4))
+    }
+
     @Test("a leader's commit index does not commit entries that were compared only with an earlier leader's log (hazard B10)")
     func verifiesAnewInEachTerm() {
         var follower = node(3, stored(voters(1, 2, 3), terms: [2, 2, 2, 2], term: 2))

@@ -235,6 +235,9 @@ extension RaftNode {
 
     mutating func receiveHeartbeat(commit: LogIndex, round: UInt64, from sender: ServerID) {
         guard hearLeader(sender) else { return }
+        // Only this leader makes entries of this term, so the logs agree up to such an entry (log matching, Raft §5.3). A follower that has
+        // restarted with the whole log needs that: it gets no entries to compare.
+        if log.term(at: log.lastIndex) == term { verifiedIndex = max(verifiedIndex, log.lastIndex) }
         commitAsFollower(through: commit)
         emit(.heartbeatAnswer(round: round, lastIndex: log.lastIndex), to: sender)
         askLeaderAgainIfLost()
