@@ -41,6 +41,26 @@ struct MovedServerTests {
         }
     }
 
+    @Test("two servers swap their names, one of them while it is off, and the pool and their own files follow")
+    func renames() throws {
+        for name in ["alpha", "charlie"] { try pool.start(name) }
+        try pool.scene.eventually("the preference") { try ovm("vm set web01 --preferred alpha").status == 0 }
+        let number = try AgentConfiguration(DataDirectory(pool.directory("bravo"))).server
+
+        try #require(try ovm("server rename bravo spare").status == 0)
+        #expect(try ovm("server rename alpha charlie").status == 1 && ovm("server rename alpha a/b").status != 0)
+        try #require(try ovm("server rename alpha bravo").status == 0 && ovm("server rename spare alpha").status == 0)
+        try pool.start("bravo")
+
+        #expect(try ovm("server show alpha -o json").output.contains(try Regex("\"id\" ?: ?\(number),")))
+        #expect(try ovm("vm show web01 -o json").output.contains(/"preferredServers" ?: ?\[\s*"bravo"/))
+        try pool.scene.eventually("the new names in agent.json") {
+            try names.map { try AgentConfiguration(DataDirectory(pool.directory($0))).name } == ["bravo", "alpha", "charlie"]
+        }
+        let doctor = try pool.scene.run("doctor", "--data", pool.directory("bravo"), "-o", "json")
+        #expect(doctor.output.contains("\"ports\"") && !doctor.output.contains("agent-silent"), "\(doctor)")
+    }
+
     @Test("two removed servers that come back learn that they are out, and their data directories are retired")
     func dismissesRemoved() throws {
         try #require(try pool.scene.run("pool", "recover", "--data", pool.directory("alpha"), "--no-start", "--yes", "demo").status == 0)

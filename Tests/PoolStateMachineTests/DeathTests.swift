@@ -27,6 +27,22 @@ struct DeathTests {
         }
     }
 
+    @Test("after a rename, the advice to declare it dead has its new name, because another server may get the former one")
+    func advisesByNewName() throws {
+        var pool = try Lost()
+        let (former, name) = (try pool.beta.name, try #require(ServerName("broken")))
+        pool.scene.apply(.stopMachine(pool.id, force: false))
+
+        #expect(pool.scene.apply(.server(.named(former), .rename(name))) == .done(.server(PoolScene.two)))
+        pool.scene.apply(.server(.numbered(PoolScene.one), .rename(former)))
+
+        let task = try #require(pool.machine.task.flatMap { pool.scene.state.tasks[$0] })
+        for cause in [try pool.machine.cause, task.cause] {
+            #expect(cause.description.contains("server: broken") && !cause.description.contains(former.text), "\(cause.description)")
+        }
+        expectRefused(pool.scene.apply(.server(.named(name), .rename(former))), .serverNameTaken)
+    }
+
     @Test("its machines are off, with the reason, and start on other servers under the next epoch; the server can be removed at once")
     func freesMachines() throws {
         var pool = try Lost()

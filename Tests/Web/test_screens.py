@@ -1,6 +1,9 @@
 """Each screen in both themes and on a phone: no finding by axe, no message in the console, nothing wider than the window."""
+import json
+
 import pytest
 from axe_playwright_python.sync_playwright import Axe
+from playwright.sync_api import expect
 
 SCREENS = ["", "vms", "vms/web01", "vms/web01?tab=placement", "vms/web01?tab=history", "vms/web01?tab=configuration", "vms/new", "vms/new?from=config",
            "servers", "servers?tab=rules", "servers/bravo", "servers/bravo?tab=hardware", "tasks", "history", "history?tab=compare", "people",
@@ -64,3 +67,18 @@ def test_dialogs(tab):
             problems += [f"{path} {name}: {finding}" for finding in findings(page)]
     assert not problems, "\n\n".join(problems)
     screen.check()
+
+
+def test_a_renamed_server_keeps_its_machines(tab, pool):
+    name = json.loads(pool.run("vm", "show", "web01", "-o", "json"))["server"]
+    machines = tab().open("vms")
+    page = tab().open(f"servers/{name}")
+    page.get_by_role("button", name="More actions").click()
+    page.get_by_role("menuitem", name="Rename").click()
+    page.get_by_label("New name").fill("rack9")
+    page.get_by_role("dialog").get_by_role("button", name="Rename").click()
+    try:
+        expect(page).to_have_url(f"{pool.address}ui/servers/rack9")
+        expect(machines.get_by_role("row", name="web01")).to_contain_text("rack9")
+    finally:
+        pool.run("server", "rename", "rack9", name, isChecked=False)

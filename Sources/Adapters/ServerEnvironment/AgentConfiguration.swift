@@ -37,7 +37,7 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var shutdownSeconds: Int?
     /// The generation of the pool. If absent, the pool was never started again on one server (`ovm pool recover`).
     package var generation: UInt64?
-    /// New addresses of other servers as `HOST:PORT`, by their names (`ovm agent set-address --peer`). The agent tries them too.
+    /// New addresses of other servers as `HOST:PORT`, by their numbers (`ovm agent set-address --peer`). The agent tries them too.
     package var movedPeers: [String: String]?
 
     package struct Peer: Codable, Hashable, Sendable {

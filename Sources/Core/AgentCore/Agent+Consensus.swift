@@ -128,7 +128,8 @@ extension Agent {
             if hello.server == identity.server, state.servers[identity.server]?.run == identity.run { session.wasOpened = true }
             duties.isPeerListDue = true
             isReportDue = true
-        case .createPool, .join, .server(_, .remove), .server(_, .declareDead), .released: duties.isPeerListDue = true; isReportDue = true
+        case .createPool, .join, .server(_, .remove), .server(_, .declareDead), .server(_, .rename), .released:
+            duties.isPeerListDue = true; isReportDue = true
         case .addRepository, .repository, .storageReported: duties.isRepositoryListDue = true; isReportDue = true
         default: isReportDue = true
         }

@@ -100,6 +100,7 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case tokenCreated = "token-created"
     case tokenRevoked = "token-revoked"
     case serverJoined = "server-joined"
+    case serverRenamed = "server-renamed"
     case serverRemoved = "server-removed"
     /// The reported facts of a server have changed.
     case serverFacts = "server-facts"

@@ -58,6 +58,8 @@ package enum MemberRequest: Hashable, Sendable {
     /// operator knows it. The request is refused if the server has opened another session since, or if it still reports to the pool.
     /// A master that hears the server's agent replaces the session with `none`, which is always refused.
     case declareDead(SessionNumber)
+    /// Gives the server another name. Refused if another server of the pool has that name.
+    case rename(ServerName)
     /// Takes the server out of the pool for good. Refused while virtual machines are placed there.
     case remove
 }
@@ -99,7 +101,7 @@ package enum GroupRequest: Hashable, Sendable {
 // the pool's format is lower. A new field of an old command needs a case of its own here, with a `where` clause.
 extension PoolCommand {
     /// The newest data format of this program. The master raises the pool's format when all agents support a newer one.
-    package static let newestFormat = 1
+    package static let newestFormat = 2
 
     /// The oldest data format that has this command. The switch has no default, so that the compiler asks about each new command.
     package var minimumFormat: Int {
@@ -122,6 +124,7 @@ extension PoolCommand {
                 1
             }
         case .server(_, .maintenance), .server(_, .declareDead), .server(_, .remove): 1
+        case .server(_, .rename): 2
         case .rule(_, .change), .rule(_, .delete): 1
         case .group(_, .rename), .group(_, .setQuota), .group(_, .delete): 1
         case .repository(_, .rename), .repository(_, .overcommit), .repository(_, .emptyBin), .repository(_, .remove): 1

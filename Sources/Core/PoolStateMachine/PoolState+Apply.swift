@@ -54,6 +54,7 @@ extension PoolState {
 
         case .server(let server, .maintenance(let isOn)): try changeMaintenance(try serverTable.number(of: server), isOn)
         case .server(let server, .declareDead(let session)): try declareDead(try serverTable.number(of: server), session)
+        case .server(let server, .rename(let name)): try rename(try serverTable.number(of: server), to: name)
         case .server(let server, .remove): try remove(try serverTable.number(of: server))
         case .hello(let hello): try openSession(hello)
         case .released(let server, let session): try release(server, session)

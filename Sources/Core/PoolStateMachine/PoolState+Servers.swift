@@ -150,6 +150,20 @@ extension PoolState {
         return .none
     }
 
+    /// The state refers to a server by its number, except in messages. Those that describe the present get the new name, because their
+    /// advice can be to switch that server off. Events and ended tasks keep the former name.
+    mutating func rename(_ id: ServerID, to name: ServerName) throws(Refused) -> CommandResult {
+        guard let former = try serverTable.rename(id, to: name, &context) else { return .server(id) }
+        for var machine in machines.values.sorted(by: { $0.id < $1.id }) {
+            machine.cause = machine.cause.renaming(former, to: name)
+            machines.store(machine, at: appliedIndex)
+        }
+        for task in context.tasks.values where !task.state.hasEnded {
+            context.setTask(task.id, task.state, cause: task.cause.renaming(former, to: name))
+        }
+        return .server(id)
+    }
+
     /// A server that is off cannot prove it. So an operator may declare it dead (fencing: declare-dead).
     mutating func declareDead(_ id: ServerID, _ session: SessionNumber) throws(Refused) -> CommandResult {
         // The session is closed first: nothing that follows may wait for this server.
@@ -181,5 +195,24 @@ extension PoolState {
         endChoice(ofVoter: id, isDead: false)
         storage.moveJobs(from: id, surroundings, &context)
         return .none
+    }
+}
+
+extension Message {
+    /// The arguments whose values are names of servers.
+    private static let serverArguments: Set = ["server", "servers", "source", "target", "master", "poolServer", "reporter"]
+
+    /// The message with the new name of a server, also in the messages inside it.
+    func renaming(_ former: ServerName, to name: ServerName) -> Message {
+        func renamed(_ value: MessageValue, isServer: Bool) -> MessageValue {
+            switch value {
+            case .text(former.text) where isServer: .text(name.text)
+            case .message(let message): .message(message.renaming(former, to: name))
+            case .list(let values): .list(values.map { renamed($0, isServer: isServer) })
+            default: value
+            }
+        }
+        let arguments = arguments.map { Argument($0.name, renamed($0.value, isServer: Self.serverArguments.contains($0.name))) }
+        return Message(code: code, arguments: arguments).bounded
     }
 }

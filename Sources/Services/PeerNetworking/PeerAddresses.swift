@@ -5,13 +5,13 @@ import PoolModel
 /// master needs connections. A wrong address does no harm: a peer must show its key.
 struct PeerAddresses {
     /// The addresses that an operator has given in agent.json.
-    private let hints: [ServerName: String]
+    private let hints: [ServerID: String]
     /// The addresses that the peers have named when they called.
     private var announced: [ServerID: String] = [:]
     /// The address of the next attempt, if it is not the first candidate.
     private var next: [ServerID: String] = [:]
 
-    init(hints: [ServerName: String]) { self.hints = hints }
+    init(hints: [ServerID: String]) { self.hints = hints }
 
     func address(of peer: PeerDescription) -> String {
         let all = candidates(of: peer)
@@ -31,7 +31,7 @@ struct PeerAddresses {
     }
 
     private func candidates(of peer: PeerDescription) -> [String] {
-        [announced[peer.server], hints[peer.name], peer.address].reduce(into: []) { all, address in
+        [announced[peer.server], hints[peer.server], peer.address].reduce(into: []) { all, address in
             if let address, !all.contains(address) { all.append(address) }
         }
     }

@@ -18,7 +18,7 @@ package struct PeerNetworkConfiguration: Sendable {
     /// `HOST:PORT` at which others reach this agent. It names that in each introduction. Empty if it is unknown.
     package var announcedAddress = ""
     /// Further addresses of peers, for the time until the pool's state has their new ones.
-    package var addressHints: [ServerName: String] = [:]
+    package var addressHints: [ServerID: String] = [:]
     /// The certificates. They are replaced when they are renewed.
     package let tls: CurrentTLSContext
     /// The server keys by which `tls` checks peers. The network updates them.

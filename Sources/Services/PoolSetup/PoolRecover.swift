@@ -66,7 +66,7 @@ package struct PoolRecover: Sendable {
         for server in recovery.lostServers + recovery.lostVoters.filter(\.isRemoved) {
             // The log does not have the new address of a server that has moved while there was no master.
             var answering: NetworkAddress?
-            for text in [server.peerAddress, configuration.movedPeers?[server.name.text]] {
+            for text in [server.peerAddress, configuration.movedPeers?[String(server.id.number)]] {
                 if let address = text.flatMap({ NetworkAddress($0) }), await Self.answers(address, eventLoopGroup) { answering = address }
             }
             guard let address = answering else { continue }

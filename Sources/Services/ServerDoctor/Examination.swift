@@ -30,7 +30,7 @@ package struct Examination: Sendable {
         case .member(let configuration, let file):
             hypervisor = configuration.hypervisor
             results = [await Self.peerPort(configuration), await Self.queryPort(configuration, file)]
-            pool = await Self.ask(file, about: configuration.name)
+            pool = await Self.ask(file, about: configuration.server)
             results += (pool?.unseen ?? []).map {
                 .failed(.repositoryUnwritable, "No server sees the repository at \($0).", fix: "Mount or connect its storage.")
             }
@@ -96,7 +96,9 @@ package struct Examination: Sendable {
     /// The client accepts only the keys of the pool's servers. So another program on the port does not pass.
     private static func queryPort(_ configuration: AgentConfiguration, _ file: PoolFile) async -> CheckResult {
         var own = file
-        own.servers = file.servers.filter { $0.name == configuration.name }
+        // After a rename, one of the two files may still have the former name. So the address counts first.
+        own.servers = file.servers.filter { $0.query == configuration.apiAddress }
+        if own.servers.isEmpty { own.servers = file.servers.filter { $0.name == configuration.name } }
         for position in own.servers.indices { own.servers[position].query = configuration.apiAddress }
         let answer = await using(own) { try await $0.query.send(ClientRequest(.GET, API.health.path())) }
         guard answer != nil else { return .failed(.agentSilent, "The agent does not answer clients on \(configuration.apiAddress).") }
@@ -112,7 +114,7 @@ package struct Examination: Sendable {
         let failedChecks: [FailedCheckDocument]
     }
 
-    private static func ask(_ file: PoolFile, about server: String) async -> PoolAnswer? {
+    private static func ask(_ file: PoolFile, about server: UInt64) async -> PoolAnswer? {
         await using(file) { client in
             let repositories = try await client.repositories().elements.filter { $0.task == nil }
             let places = repositories.compactMap { repository in
@@ -120,7 +122,7 @@ package struct Examination: Sendable {
                     UniqueIdentifier(repository.identity).map { RepositoryPlace(kind: kind, location: repository.location, identity: $0) }
                 }
             }
-            let own = try await client.servers().elements.first { $0.name == server }
+            let own = try await client.servers().elements.first { $0.id == server }
             return PoolAnswer(
                 repositories: places, unseen: repositories.filter(\.servers.isEmpty).map(\.location), failedChecks: own?.failedChecks ?? [])
         }

@@ -135,10 +135,11 @@ struct RandomCommands {
         return .putTag(machine, key: key, value: "value \(numbers.value)")
     }
 
-    /// Switches maintenance on or off, or cancels the machine's task if there is one.
+    /// Switches maintenance on or off, renames a server, or cancels the machine's task if there is one.
     private mutating func maintenance(_ machine: VirtualMachineID) -> PoolCommand {
         if let task = state.machines[machine]?.task { return .cancelTask(task) }
         let server = random.choice(state.activeServers.map(\.id)) ?? ServerID(1)
+        if random.happens(200_000), let name = ServerName("name\(random.below(3))") { return .server(.numbered(server), .rename(name)) }
         return .maintenance(server: server, isOn: random.happens(300_000))
     }
 

@@ -17,6 +17,7 @@ import { LoadCard } from "../components/load.js";
 import { MachineStatus } from "../components/machine-parts.js";
 import { MemoryBar } from "../components/picture.js";
 import { RemedyButton } from "../components/remedy.js";
+import { RenameDialog } from "../components/rename.js";
 
 /**
  * Before a server goes into maintenance: which machines can leave, and why others cannot.
@@ -252,6 +253,7 @@ export function ServerScreen({ name }) {
     `;
   const mayChange = mayAct(session, "manager") && !view.blockedReason;
   const end = () => request("DELETE", `/servers/${part(name)}/maintenance`).then(() => setProblem(null), setProblem);
+  const rename = (/** @type {string} */ next) => request("PATCH", `/servers/${part(name)}`, { body: { name: next } });
   const remove = () => leaveAfter(() => request("DELETE", `/servers/${part(name)}`).then(() => go("/ui/servers"))).catch(setProblem);
   const machines = view.machinesOn(name);
   const tabs = {
@@ -277,6 +279,7 @@ export function ServerScreen({ name }) {
         <${Menu}
           label="More actions"
           items=${[
+            ["Rename", "edit", () => setDialog("rename")],
             !server.isReachable && server.status !== "dead" && menuItem("declare-dead", () => setDialog("dead")),
             menuItem("remove-server", () => attempt("remove-server", [name], remove)),
           ]}
@@ -311,6 +314,7 @@ export function ServerScreen({ name }) {
     <${LoadCard} title="Load of the last day" query=${{ server: name }} />
     <${Tabs} label=${`About ${name}`} tabs=${tabs} server=${server} view=${view} />
     ${dialog === "maintenance" && html`<${MaintenanceDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
+    ${dialog === "rename" && html`<${RenameDialog} name=${name} list="/ui/servers" send=${rename} onClose=${() => setDialog(null)} />`}
     ${dialog === "dead" && html`<${DeadDialog} server=${server} view=${view} onClose=${() => setDialog(null)} />`}
   `;
 }

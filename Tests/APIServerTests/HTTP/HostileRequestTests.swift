@@ -72,7 +72,7 @@ struct HostileRequestTests {
         #expect(try await scene.send("GET", "/" + String(repeating: "a", count: 5_000)).status == 413)
         #expect(try await scene.send("GET", "/v1/vms?consistency=stale&consistency=linearizable").status == 400)
         #expect(wrongMethod.status == 405)
-        #expect(wrongMethod.headers["Allow"] == "GET, HEAD, DELETE")
+        #expect(wrongMethod.headers["Allow"] == "GET, HEAD, PATCH, DELETE")
         #expect(
             try await scene.send("PUT", "/v1/servers/beta/maintenance", headers: ["ovm-reason": String(repeating: "r", count: 257)]).status
                 == 413)

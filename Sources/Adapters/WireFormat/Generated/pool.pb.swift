@@ -2280,6 +2280,15 @@ nonisolated struct WireMemberRequest: Sendable {
     set {request = .declareDead(newValue)}
   }
 
+  /// The new name. Since format 2.
+  var rename: String {
+    get {
+      if case .rename(let v)? = request {return v}
+      return String()
+    }
+    set {request = .rename(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -2287,6 +2296,8 @@ nonisolated struct WireMemberRequest: Sendable {
     case remove(Bool)
     /// The server's last session, as the operator knows it.
     case declareDead(UInt64)
+    /// The new name. Since format 2.
+    case rename(String)
 
   }
 
@@ -10820,7 +10831,7 @@ nonisolated extension WireMachineRequest: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireMemberRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MemberRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}maintenance\0\u{1}remove\0\u{3}declare_dead\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}maintenance\0\u{1}remove\0\u{3}declare_dead\0\u{1}rename\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10853,6 +10864,14 @@ nonisolated extension WireMemberRequest: SwiftProtobuf.Message, SwiftProtobuf._M
           self.request = .declareDead(v)
         }
       }()
+      case 5: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .rename(v)
+        }
+      }()
       default: break
       }
     }
@@ -10878,6 +10897,10 @@ nonisolated extension WireMemberRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     case .declareDead?: try {
       guard case .declareDead(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+    }()
+    case .rename?: try {
+      guard case .rename(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
     }()
     case nil: break
     }

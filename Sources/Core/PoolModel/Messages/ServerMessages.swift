@@ -59,6 +59,8 @@ extension Message {
     package static let serverReportsFacts = Message(code: "server-reports-facts")
     package static let serverWasDeclaredDead = Message(code: "server-was-declared-dead")
     package static let serverWasJustReachable = Message(code: "server-was-just-reachable")
+    package static let serverNameInUse = Message(code: "server-name-in-use")
+    package static let serverRenamed = Message(code: "server-renamed")
     package static let serverWasRemoved = Message(code: "server-was-removed")
     package static let shutDownInstanceOnServer = Message(code: "shut-down-instance-on-server")
     package static let shutDownUnmanagedDomain = Message(code: "shut-down-unmanaged-domain")

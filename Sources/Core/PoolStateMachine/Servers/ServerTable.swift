@@ -5,7 +5,7 @@ import PoolModel
 struct ServerTable: Sendable {
     private(set) var all: [ServerID: Server] = [:]
     private(set) var nextNumber: UInt64 = 1
-    /// The index at which a server last joined or was removed. Clients compare it with the index of their own server list.
+    /// The index at which a server last joined, moved, was renamed or was removed. Clients compare it with that of their own list.
     private(set) var membersChangedAt = LogIndex.zero
     /// The servers that have an unmanaged domain of a machine, by number.
     private(set) var unmanagedDomainServers: [VirtualMachineID: [ServerID]] = [:]
@@ -48,6 +48,18 @@ struct ServerTable: Sendable {
         all[id] = server
         membersChangedAt = context.index
         return id
+    }
+
+    /// - Returns: the former name; nil if the server has this name already.
+    mutating func rename(_ id: ServerID, to name: ServerName, _ context: inout ApplyContext) throws(Refused) -> ServerName? {
+        let former = try activeServer(id).name
+        guard name != former else { return nil }
+        guard server(named: name) == nil else { throw Refused(.serverNameTaken, .serverNameInUse(server: name)) }
+        change(id, at: context.index) { ($0.name, $0.blockedReason) = (name, $0.blockedReason?.renaming(former, to: name)) }
+        membersChangedAt = context.index
+        // The event is added under both names, because people search for either.
+        for object in [former, name] { context.note(.server, object.text, .serverRenamed, .serverRenamed(former: former, server: name)) }
+        return former
     }
 
     /// - Returns: whether the server has changed.

@@ -13,6 +13,7 @@ import OpenSSLTransport
 import PeerNetworking
 import PoolModel
 import PoolSetup
+import PoolStateMachine
 import PrometheusMetrics
 import RaftCore
 import ServerDoctor
@@ -142,7 +143,7 @@ struct AgentProcess {
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
                     { await countRuns() }, { await record(history, hypervisor) }, { await checks.run() },
-                    { await volumes.tendGuestDevices() }, { await descriptions.run() },
+                    { await volumes.tendGuestDevices() }, { await descriptions.run() }, { await followName(of: configuration, loop) },
                 ])
         } catch {
             // Peers also get the goodbye message of an agent that stops because of an error.
@@ -157,6 +158,25 @@ struct AgentProcess {
         await history.keepRecording(
             clock: SystemClock(), usage: { () async throws(HypervisorError) in try await hypervisor.usage() },
             report: { cause in log.error("The agent cannot record the usage statistics. \(cause)") })
+    }
+
+    /// Copies the server's name from the pool to agent.json. Errors that come before the pool's state is read name the server by that file.
+    private func followName(of configuration: AgentConfiguration, _ pool: any PoolGateway) async {
+        var known = configuration.name
+        while true {
+            do { try await Task.sleep(for: .seconds(2)) } catch { return }
+            let read = await pool.read(.stale) { state, _ in state.servers[ServerID(configuration.server)]?.name.text }
+            guard case .value(let name?, _) = read, name != known else { continue }
+            known = name
+            do {
+                // An operator may have edited the file since the start.
+                var present = try AgentConfiguration(directory)
+                present.name = name
+                try present.write(to: directory)
+            } catch {
+                log.warning("The agent cannot store the server's new name, \(name), in agent.json. \(error.message)")
+            }
+        }
     }
 
     private func countRuns() async {
@@ -223,8 +243,8 @@ struct AgentProcess {
             port: address.port, tls: certificates.peer, servers: certificates.servers)
         settings.generation = configuration.poolGeneration
         settings.announcedAddress = configuration.announcedAddresses?.peer ?? ""
-        for (name, address) in configuration.movedPeers ?? [:] {
-            if let name = ServerName(name) { settings.addressHints[name] = address }
+        for (number, address) in configuration.movedPeers ?? [:] {
+            if let number = UInt64(number) { settings.addressHints[ServerID(number)] = address }
         }
         return PeerNetwork(configuration: settings, eventLoop: eventLoop, log: Logger(label: "ovm.peers"), factory: store)
     }

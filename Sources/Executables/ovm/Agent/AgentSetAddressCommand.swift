@@ -59,7 +59,7 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
             try credential.renew(at: now, names: [try NetworkAddress.required(changed.apiAddress).host, "localhost"])
             // Root's commands on this server find the pool by this file.
             var file = try PoolFile(path: directory.poolFile)
-            for index in file.servers.indices where file.servers[index].name == changed.name {
+            for index in file.servers.indices where [file.servers[index].query, file.servers[index].pooled].contains(former.apiAddress) {
                 (file.servers[index].query, file.servers[index].pooled) = (changed.apiAddress, nil)
             }
             try file.write(to: directory.poolFile)
@@ -72,7 +72,7 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
     }
 
     private func changed(_ former: AgentConfiguration, among servers: [Server]) throws -> AgentConfiguration {
-        let names = servers.map(\.name.text)
+        let others = servers.filter { $0.id.number != former.server }
         let (oldPeer, oldQuery) = (try NetworkAddress.required(former.peerAddress), try NetworkAddress.required(former.apiAddress))
         let newPeer = try address.map { try Self.address($0, port: oldPeer.port) } ?? oldPeer
         let queryHost = oldQuery.host == oldPeer.host ? newPeer.host : oldQuery.host
@@ -87,16 +87,16 @@ struct AgentSetAddressCommand: AsyncParsableCommand {
         }
         var changed = former
         (changed.peerAddress, changed.apiAddress) = (newPeer.description, newQuery.description)
-        var moved = (former.movedPeers ?? [:]).filter { names.contains($0.key) }
+        var moved = (former.movedPeers ?? [:]).filter { hint in others.contains { String($0.id.number) == hint.key } }
         for text in peer {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
-            guard parts.count == 2, parts[0] != former.name, names.contains(parts[0]) else {
-                let others = names.filter { $0 != former.name }.joined(separator: ", ")
+            guard parts.count == 2, let other = others.first(where: { $0.name.text == parts[0] }) else {
+                let names = others.map(\.name.text).joined(separator: ", ")
                 throw AgentHalt(
-                    message: "\"\(text.prefix(80))\" names no other server of the pool. Use --peer NAME=HOST with one of: \(others).")
+                    message: "\"\(text.prefix(80))\" names no other server of the pool. Use --peer NAME=HOST with one of: \(names).")
             }
-            let port = servers.first { $0.name.text == parts[0] }.flatMap { NetworkAddress($0.peerAddress) }?.port
-            moved[parts[0]] = try Self.address(parts[1], port: port ?? oldPeer.port).description
+            let port = NetworkAddress(other.peerAddress)?.port
+            moved[String(other.id.number)] = try Self.address(parts[1], port: port ?? oldPeer.port).description
         }
         if !moved.isEmpty { changed.movedPeers = moved }
         return changed

@@ -16,11 +16,21 @@ extension API {
             problems: [.notFound])
     }
 
+    package static var renameServer: Endpoint<RenameServerRequest, ServerDocument> {
+        Endpoint(
+            .patch, "/v1/servers/{name}", "Renames a server.",
+            """
+            For managers. The virtual machines keep running. Their preferred servers and the chosen voters follow the new name. \
+            Earlier events keep the former name. Refused until the agents of all servers support data format 2.
+            """,
+            problems: [.notFound, .conflict])
+    }
+
     package static var removeServer: Endpoint<NoBody, DoneDocument> {
         Endpoint(
             .delete, "/v1/servers/{name}", "Removes a server from the pool permanently.",
             """
-            For administrators. Refused while virtual machines are placed on the server, or while its last report lists unmanaged domains \
+            For managers. Refused while virtual machines are placed on the server, or while its last report lists unmanaged domains \
             of the pool's virtual machines. The server's certificate becomes invalid immediately.
             """,
             problems: [.notFound, .conflict])
@@ -30,7 +40,7 @@ extension API {
         Endpoint(
             .put, "/v1/servers/{name}/maintenance", "Puts a server into maintenance: no new starts.",
             """
-            For administrators. No virtual machine is started on the server. Machines that run there continue to run, and are listed in \
+            For managers. No virtual machine is started on the server. Machines that run there continue to run, and are listed in \
             `machines`. If the server is already in maintenance, nothing changes.
             """,
             problems: [.notFound])
@@ -39,7 +49,7 @@ extension API {
     package static var endMaintenance: Endpoint<NoBody, ServerDocument> {
         Endpoint(
             .delete, "/v1/servers/{name}/maintenance", "Ends a server's maintenance.",
-            "For administrators. The server accepts starts again. If it is not in maintenance, nothing changes.",
+            "For managers. The server accepts starts again. If it is not in maintenance, nothing changes.",
             problems: [.notFound])
     }
 
@@ -48,7 +58,7 @@ extension API {
             .post, "/v1/servers/{name}/declare-dead",
             "Declares that a server is off, so that its virtual machines can start on other servers.",
             """
-            For administrators. Send this only if somebody has seen that the server is off. If the server still runs, its virtual machines \
+            For managers. Send this only if somebody has seen that the server is off. If the server still runs, its virtual machines \
             can run twice, which destroys their disks. Refused while the server reports to the pool, or if `session` is no longer its last \
             session. All its virtual machines become `PoweredOff`, or `Suspended` if their memory is in a saved state. The pool starts the \
             ones that were running, unless their `autostart` is off. The server can return after a reboot, or be removed. If the server \
@@ -75,4 +85,12 @@ extension API {
                     "step", .usageStep, "the length of a step: at least 15s, or 3600s if the period is longer than a day; default: 300s"),
             ], problems: [.notFound, .notReady])
     }
+}
+
+package struct RenameServerRequest: APIObject {
+    package var name: String
+
+    package static let schema = SchemaNotes("RenameServer", "Renames a server.", [Field("name", .serverName, "The new name.")])
+
+    package init(name: String) { self.name = name }
 }

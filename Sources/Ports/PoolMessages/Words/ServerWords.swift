@@ -139,6 +139,11 @@ enum ServerWords {
         try again in 10 seconds. To take a running server out of service[, run `ovm server maintenance on {server}`|, choose \
         “Maintenance”]. Then migrate or stop its virtual machines, and shut the server down.{@server-maintenance-on {server}}
         """,
+        .serverNameInUse: """
+        The pool already has a server named {server}. => Choose another name, or look at that server[: `ovm server show \
+        {server}`].{@server-show {server}}
+        """,
+        .serverRenamed: "Server {former} was renamed to {server}.",
         .serverWasRemoved: "Server {server} was removed from the pool.",
         .shutDownInstanceOnServer: "=> Run `xl shutdown {domain}` on server {server}, then try again.",
         .shutDownUnmanagedDomain: "=> Run `xl shutdown {domain}` on that server, then try again.",

@@ -131,8 +131,11 @@ package struct PoolFile: Codable, Hashable, Sendable {
         // Another command may have written a newer list.
         guard index > serversIndex ?? 0 else { return }
         let kept = servers.compactMap { old -> Server? in
-            guard let new = present.first(where: { $0.name == old.name && $0.key == old.key }) else { return nil }
+            // A server that has moved keeps its name, and one that was renamed keeps its address.
+            let isSame = { (new: Server) in new.key == old.key && (new.name == old.name || new.query == old.pooled ?? old.query) }
+            guard let new = present.first(where: isSame) else { return nil }
             var server = old
+            server.name = new.name
             if serversIndex != nil, old.pooled == nil { server.query = new.query }
             server.pooled = new.query == server.query ? nil : new.query
             return server

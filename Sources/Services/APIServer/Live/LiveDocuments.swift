@@ -121,6 +121,7 @@ struct LiveDocuments: Sendable {
 /// The facts about other objects that the documents of machines and volumes repeat. If one changes, all documents are compared.
 struct LiveSurroundings: Equatable, Sendable {
     private let reachable: [ServerID: Bool]
+    private let membersChangedAt: LogIndex
     private let groups: [GroupID: GroupName]
     private let repositories: [RepositoryID: RepositoryName]
     private let templates: [TemplateID: LogIndex]
@@ -136,6 +137,7 @@ struct LiveSurroundings: Equatable, Sendable {
     /// Takes little time, because it looks at no machine.
     init(withoutOwners state: PoolView) {
         reachable = Dictionary(uniqueKeysWithValues: state.activeServers.map { ($0.id, $0.isReachable && $0.isSessionOpen) })
+        membersChangedAt = state.membersChangedAt
         groups = state.groups.mapValues(\.name)
         repositories = Dictionary(uniqueKeysWithValues: state.repositories.map { ($0.id, $0.name) })
         templates = Dictionary(uniqueKeysWithValues: state.templates.map { ($0.id, $0.changedAt) })

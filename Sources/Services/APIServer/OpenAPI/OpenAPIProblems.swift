@@ -191,6 +191,7 @@ enum OpenAPIProblems {
             .serverInUse,
             .serverHasMachines(server: "beta", count: 1, vms: ["web01"], rest: 0, remedy: Message.migrateOrStopFirst(vm: "web01"))),
         "declareServerDead": PoolRefusal(.serverAlive, .serverWasJustReachable(server: "beta")),
+        "renameServer": PoolRefusal(.serverNameTaken, .serverNameInUse(server: "bravo")),
         "join": PoolRefusal(.serverNameTaken, .serverExists(server: "alpha")),
     ]
 

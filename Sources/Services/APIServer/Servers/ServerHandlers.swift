@@ -9,6 +9,7 @@ struct ServerHandlers: Handlers {
     static let routes = [
         Route(API.listServers, listServers),
         Route(API.showServer, showServer),
+        Route(API.renameServer, renameServer),
         Route(API.removeServer, removeServer),
         Route(API.beginMaintenance, beginMaintenance),
         Route(API.endMaintenance, endMaintenance),
@@ -31,6 +32,21 @@ struct ServerHandlers: Handlers {
         let consistency = try RequestValues.consistency(of: request)
         let read = try await reads.look(request, consistency, Self.outlook(of: request))
         return Reply(read.document.document, read, consistency)
+    }
+
+    func renameServer(_ request: APIRequest, _ wanted: RenameServerRequest) async throws(APIRefusal) -> Reply<ServerDocument> {
+        guard let name = ServerName(wanted.name) else {
+            throw .badValue("name", wanted.name, expected: "1 to 63 characters (A-Z a-z 0-9 . _ -), beginning with a letter or digit")
+        }
+        let written = try await writes.write(.server(try References.server(request), .rename(name)), for: request)
+        let read = try await writes.lookAfter(written, about: .server(name.text)) { state, context throws(APIRefusal) in
+            // Somebody may have renamed the server again.
+            guard case .server(let id) = written.result, let server = state.server(id) else {
+                throw .notFound("server", name.text, list: .servers)
+            }
+            return ServerOutlook(server: server, state: state, master: context.mastership.master, voters: context.voters)
+        }
+        return Reply(read.document.document, read)
     }
 
     func beginMaintenance(_ request: APIRequest) async throws(APIRefusal) -> Reply<ServerDocument> {

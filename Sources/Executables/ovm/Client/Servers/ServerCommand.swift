@@ -8,7 +8,7 @@ struct ServerCommand: AsyncParsableCommand {
         commandName: "server", abstract: "Manage the servers of the pool.",
         subcommands: [
             List.self, Show.self, ServerTopCommand.self, ServerUsageCommand.self, Maintenance.self, ServerDeclareDeadCommand.self,
-            Remove.self,
+            Rename.self, Remove.self,
         ])
 
     struct List: AsyncParsableCommand {
@@ -78,6 +78,28 @@ struct ServerCommand: AsyncParsableCommand {
             try await ClientSession.run(options, reason: reason.reason) { client, console in
                 let server = try await client.setMaintenance(state == .on, of: name)
                 try console.show(server) { ServerText.maintenance(of: server) }
+            }
+        }
+    }
+
+    struct Rename: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "rename", abstract: "Rename a server. Its virtual machines keep running.",
+            discussion: """
+                Preferred servers and chosen voters follow the new name. The server's host name and its addresses stay the same.
+
+                  ovm server rename alpha rack1-top
+                """)
+
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var reason: ReasonOption
+        @Argument(help: "The server's name.", completion: .serverNames) var server: String
+        @Argument(help: "The new name.") var name: String
+
+        func run() async throws {
+            try await ClientSession.run(options, reason: reason.reason) { client, console in
+                let renamed = try await client.call(API.renameServer, server, body: RenameServerRequest(name: name))
+                try console.confirm(renamed, "Server \(server) is now called \(renamed.name).")
             }
         }
     }

@@ -57,8 +57,9 @@ struct ServerDeclareDeadCommand: AsyncParsableCommand {
 
     /// Shows what the pool knows of the server, and lets the operator type its name.
     private func ask(about server: ServerDocument, _ client: PoolClient) async throws {
-        let filter = EventFilterText(object: "server/\(server.name)", kinds: DeclarationText.signsOfLife)
-        let lastSign = try await client.events(last: 1, filter: filter).events.last
+        let filter = EventFilterText(object: "server/\(server.name)", kinds: "\(DeclarationText.signsOfLife),server-renamed")
+        // The events before a rename are about the server that had this name then.
+        let lastSign = try await client.events(last: 1, filter: filter).events.last { $0.kind != "server-renamed" }
         Console.note(DeclarationText.facts(about: server, lastSign: lastSign))
         guard Console.answer(to: DeclarationText.question) == server.name else {
             Console.complain(DeclarationText.unconfirmed(server))
