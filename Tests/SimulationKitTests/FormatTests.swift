@@ -6,24 +6,22 @@ import Testing
 
 @testable import SimulationKit
 
-/// The new program of these tests has one more format. Its new command is the lock of a machine, which no other client sends.
+/// The old program of these tests has format 1. The new one has format 2, and can rename a server.
 @Suite("A pool whose agents support different data formats")
 struct FormatTests {
-    private static let old = PoolCommand.newestFormat
-    private static let new = old + 1
-
-    private static func isNew(_ command: PoolCommand) -> Bool { if case .machine(_, .lock) = command { true } else { false } }
+    private static let old = 1
+    private static let new = 2
 
     /// Ends an agent, and starts a program with another newest format.
     private static func install(_ format: Int, on server: SimulatedServer, in scene: PoolSimulation) {
         scene.crash(server)
-        server.coder = SimulatedCoding(newestFormat: format, isOfNextFormat: isNew)
+        server.coder = SimulatedCoding(newestFormat: format)
         server.hasHalted = false
         scene.restart(server.id)
     }
 
     private static func upgraded(servers: Int) -> PoolSimulation {
-        let scene = PoolSimulation.scene(servers: servers)
+        let scene = PoolSimulation.scene(servers: servers, format: old)
         for server in scene.serversInOrder { install(new, on: server, in: scene) }
         scene.expect { $0.state.formatVersion == new && $0.unsettled == nil }
         return scene
@@ -38,7 +36,7 @@ struct FormatTests {
 
     @Test("under load, a new command is refused until the last agent supports it, and no write is lost", arguments: [UInt64(1), 2])
     func upgradesUnderLoad(seed: UInt64) throws {
-        let scene = PoolSimulation.scene(servers: 3, seed: seed)
+        let scene = PoolSimulation.scene(servers: 3, seed: seed, format: Self.old)
         try scene.run("web")
         let machine = try scene.machine("web").id
         var writes: [(client: ClientRequestID, key: TagKey)] = []
@@ -53,8 +51,9 @@ struct FormatTests {
             }
             try #require(isReached())
         }
-        func lock(through server: SimulatedServer) throws -> CommandOutcome? {
-            let client = scene.submit(.lockMachine(machine, isOn: true), to: server)
+        func rename(through server: SimulatedServer) throws -> CommandOutcome? {
+            let name = try #require(ServerName("new\(server.id.number)"))
+            let client = scene.submit(.server(.numbered(server.id), .rename(name)), to: server)
             try load { scene.clients.writeAnswers[client] != nil }
             return if case .outcome(let outcome, _) = scene.clients.writeAnswers[client] { outcome } else { nil }
         }
@@ -67,13 +66,15 @@ struct FormatTests {
             Self.install(Self.new, on: server, in: scene)
             try load { scene.state.servers[server.id]?.formatVersion == Self.new }
 
-            #expect(try lock(through: server) == scene.state.refusal(ofFormat: Self.new).map { .refused($0) })
+            #expect(try rename(through: server) == scene.state.refusal(ofFormat: Self.new).map { .refused($0) })
             #expect(scene.state.formatVersion == Self.old)
         }
-        let early = scene.checks.committed.count { if case .command(let entry) = $0.content { Self.isNew(entry.command) } else { false } }
+        let early = scene.checks.committed.count {
+            if case .command(let entry) = $0.content { entry.command.minimumFormat == Self.new } else { false }
+        }
         Self.install(Self.new, on: order[2], in: scene)
         try load { order.allSatisfy { $0.core?.state.formatVersion == Self.new } }
-        let outcomes = try order.map(lock)
+        let outcomes = try order.map(rename)
         scene.expect { $0.unsettled == nil }
         scene.checkEverything()
 
@@ -83,7 +84,8 @@ struct FormatTests {
         #expect(acknowledged.count > 200 && scene.report.counts.comparedDigests > 0 && scene.report.violations == [])
         for server in order {
             let seen = try #require(server.core?.state.machines[machine])
-            #expect(seen.isLocked && seen.status == .running && acknowledged.allSatisfy { seen.tags[$0.key] == $0.key.text })
+            #expect(server.core?.state.activeServers.map(\.name.text) == ["new1", "new2", "new3"])
+            #expect(seen.status == .running && acknowledged.allSatisfy { seen.tags[$0.key] == $0.key.text })
         }
     }
 

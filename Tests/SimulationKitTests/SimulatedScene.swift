@@ -8,10 +8,11 @@ import Testing
 
 extension PoolSimulation {
     /// A settled pool without random faults and clients. All its voters already vote.
-    static func scene(servers: Int, seed: UInt64 = 1) -> PoolSimulation {
+    static func scene(servers: Int, seed: UInt64 = 1, format: Int? = nil) -> PoolSimulation {
         var settings = SimulationSettings(seed: seed, servers: servers, seconds: 1, faults: .none)
         settings.workload.requestMilliseconds = 0
         settings.starts = StartLimits()
+        settings.newestFormat = format
         let scene = PoolSimulation(settings)
         let voters = servers <= 2 ? servers : (servers - 1) / 2 * 2 + 1
         let isSettled = scene.advance(

@@ -53,7 +53,7 @@ extension Agent {
     }
 
     /// The format never falls. So a command that passes this check is also safe at its later place in the log.
-    private func refusal(ofFormat command: PoolCommand) -> PoolRefusal? { state.refusal(ofFormat: coder.minimumFormat(of: command)) }
+    private func refusal(ofFormat command: PoolCommand) -> PoolRefusal? { state.refusal(ofFormat: command.minimumFormat) }
 
     /// Makes Raft's input for an entry that this master received from `server`.
     private mutating func proposal(_ entry: PoolEntry, from server: ServerID, token: RaftToken, _ effects: inout [AgentEffect]) -> RaftInput

@@ -7,12 +7,8 @@ import WireFormat
 /// The real encoding, in a program that may be of another version or have a planted bug.
 struct SimulatedCoding: PoolCoding {
     var newestFormat = PoolCommand.newestFormat
-    /// The commands that count as those of the next format, which no real program has yet.
-    var isOfNextFormat: @Sendable (PoolCommand) -> Bool = { _ in false }
     /// A planted bug: the restored state has a different event history than the stored state. Only the digest shows the difference.
     var decodesWrongly = false
-
-    func minimumFormat(of command: PoolCommand) -> Int { isOfNextFormat(command) ? PoolCommand.newestFormat + 1 : command.minimumFormat }
 
     func bytes(of entry: PoolEntry) -> [UInt8] { WirePoolCoding().bytes(of: entry) }
     func bytes(of entry: RaftEntry) -> [UInt8] { WirePoolCoding().bytes(of: entry) }

@@ -15,6 +15,8 @@ package struct SimulationSettings: Hashable, Sendable {
     package var fullCheckInterval = 1_000
     /// The times of automatic starts. They are short, so that they pass during a run.
     var starts = SimulationSettings.shortStarts
+    /// The newest data format of the program that each server has at first. Nil for that of this program.
+    var newestFormat: Int?
 
     private static var shortStarts: StartLimits {
         var limits = StartLimits()
