@@ -79,7 +79,7 @@ struct FormatTests {
         scene.checkEverything()
 
         #expect(early == 0)
-        #expect(outcomes == [.done(.none), .done(.none), .done(.none)])
+        #expect(outcomes == order.map { .done(.server($0.id)) })
         let acknowledged = writes.filter { scene.isDone($0.client) }
         #expect(acknowledged.count > 200 && scene.report.counts.comparedDigests > 0 && scene.report.violations == [])
         for server in order {
