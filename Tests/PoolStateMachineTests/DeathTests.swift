@@ -43,6 +43,19 @@ struct DeathTests {
         expectRefused(pool.scene.apply(.server(.named(name), .rename(former))), .serverNameTaken)
     }
 
+    @Test("a master that was removed just after the loss still reports it, but does nothing else")
+    func isReportedByRemovedMaster() throws {
+        var scene = try PoolScene(servers: 3)
+        let session = try #require(scene.state.servers[PoolScene.two]).session
+        scene.apply(.removeServer(PoolScene.one))
+
+        scene.apply(.reachability(server: PoolScene.two, session: session, isReachable: false), by: .master(PoolScene.one))
+
+        #expect(scene.state.servers[PoolScene.one]?.isRemoved == true)
+        #expect(scene.apply(.declareDead(server: PoolScene.two, session: session)) == .done(.none))
+        expectRefused(scene.apply(.raiseFormat(version: 1), by: .master(PoolScene.one)), .notAllowed)
+    }
+
     @Test("its machines are off, with the reason, and start on other servers under the next epoch; the server can be removed at once")
     func freesMachines() throws {
         var pool = try Lost()

@@ -67,9 +67,13 @@ enum Authorisation {
             if case .join(let request) = entry.command { return request.token == token }
             return false
         case .master(let server):
-            guard let known = state.servers[server], !known.isRemoved else { return false }
+            guard let known = state.servers[server] else { return false }
+            // A removed master stays in office while the other servers are no majority. It must report the one that is missing. Otherwise
+            // nobody could declare that server dead, or remove it.
+            if case .reachability = entry.command { return true }
+            guard !known.isRemoved else { return false }
             switch entry.command {
-            case .reachability, .raiseFormat, .replaceAuthority, .recoverPool: return true
+            case .raiseFormat, .replaceAuthority, .recoverPool: return true
             // The master starts only machines that wait for that. An operator may have stopped the machine meanwhile.
             case .machine(.numbered(let machine), .start): return state.machines[machine]?.waitsForStart ?? false
             default: return false
