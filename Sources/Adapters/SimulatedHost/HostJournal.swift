@@ -6,7 +6,7 @@ import PoolModel
 /// A line of `journal.jsonl`. A domain without `machine` is unmanaged.
 package struct HostJournalLine: Codable, Hashable, Sendable {
     /// The kind: `booted`, `created`, `started`, `paused`, `ended`, `dumped`, `saved-state-written`, `saved-state-consumed`,
-    /// `saved-state-removed`, `sent`, `received` or `stopped`.
+    /// `saved-state-removed`, `sent`, `received`, `stopped`, `reset`, `barred` or `unbarred`.
     /// A domain runs from `started` to the next `paused`, `ended` or `stopped`.
     package let kind: String
     /// The time of the event: CLOCK_MONOTONIC of this computer, in nanoseconds.
@@ -68,6 +68,9 @@ extension SimulatedHostEventKind {
         case .sent: "sent"
         case .received: "received"
         case .stopped: "stopped"
+        case .reset: "reset"
+        case .barred: "barred"
+        case .unbarred: "unbarred"
         }
     }
 }

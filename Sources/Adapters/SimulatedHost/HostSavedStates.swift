@@ -66,7 +66,7 @@ struct HostSavedStates: Sendable {
             try DumpMarker.write(event, to: place(path))
         case .savedStateConsumed(let path), .savedStateRemoved(let path):
             guard unlink(place(path)) == 0 || errno == ENOENT else { throw .system(operation: "remove", path: path, code: errno) }
-        case .booted, .created, .started, .paused, .ended, .dumped, .sent, .received, .stopped: return
+        case .booted, .created, .started, .paused, .ended, .dumped, .sent, .received, .stopped, .reset, .barred, .unbarred: return
         }
     }
 

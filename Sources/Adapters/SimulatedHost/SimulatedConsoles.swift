@@ -20,7 +20,7 @@ final class SimulatedConsoles {
     func note(_ event: SimulatedHostEvent) {
         guard let domain = event.domain else { return }
         switch event.kind {
-        case .booted, .dumped, .savedStateWritten, .savedStateRemoved, .sent: break
+        case .booted, .dumped, .savedStateWritten, .savedStateRemoved, .sent, .reset, .barred, .unbarred: break
         case .savedStateConsumed, .received: guests[domain.number]?.goOn()
         case .created:
             guests[domain.number] = SimulatedTerminal(name: domain.name, machine: domain.ownership?.machine, eventLoop: eventLoop)

@@ -22,6 +22,10 @@ struct SimulatedDomain: Hashable, Sendable {
     var savedState: String?
     /// Whether the domain is suspended because it was sent to another host.
     var isSent = false
+    /// Xen counts the pauses of a domain. The state `paused` stands for one of them, and this is the number of the others.
+    var extraPauses = 0
+    /// Whether a lease holder has paused the domain.
+    var isHeld = false
     /// The path of the memory dump.
     var dump: String?
 

@@ -17,7 +17,7 @@ package struct SimulatedHostEvent: Hashable, Sendable {
     /// The time of the event, on the clock of the model's caller.
     package let instant: MonotonicInstant
     package let boot: UniqueIdentifier
-    /// The domain, or nil for `booted` and for a saved state that is deleted without its domain.
+    /// The domain, or nil for events of the whole host and for a saved state that is deleted without its domain.
     package let domain: SimulatedDomainIdentity?
 }
 
@@ -47,6 +47,11 @@ package enum SimulatedHostEventKind: Hashable, Sendable {
     case received
     /// The domain has gone.
     case stopped
+    /// The watchdog resets the host. All domains stop.
+    case reset
+    /// Domain-0 sends nothing to the storage from now on.
+    case barred
+    case unbarred
 }
 
 extension SimulatedHostEventKind {
@@ -54,7 +59,7 @@ extension SimulatedHostEventKind {
     var path: String? {
         switch self {
         case .dumped(let path), .savedStateWritten(let path), .savedStateConsumed(let path), .savedStateRemoved(let path): path
-        case .booted, .created, .started, .paused, .ended, .sent, .received, .stopped: nil
+        case .booted, .created, .started, .paused, .ended, .sent, .received, .stopped, .reset, .barred, .unbarred: nil
         }
     }
 }

@@ -58,9 +58,7 @@ extension SimulatedHostModel {
     }
 
     private mutating func unpause(_ number: UInt32, at now: MonotonicInstant) throws(SimulatedRefusal) {
-        let domain = try requireUnpausable(number)
-        domains[number]?.state = .running
-        record(.started, domain.identity, at: now)
+        takePause(from: try requireUnpausable(number), at: now)
     }
 
     private mutating func destroy(_ number: UInt32, at now: MonotonicInstant) throws(SimulatedRefusal) {

@@ -67,7 +67,7 @@ extension SimulatedHostModel {
             try requireUnpausable(number)
             return .unpause(domain: number)
         case .pause(let number):
-            try requireRunning(number)
+            if domains[number]?.isHeld != true { try requireRunning(number) }
             return .pause(domain: number)
         case .shutdown(let number):
             _ = try living(number)
@@ -160,9 +160,8 @@ extension SimulatedHostModel {
             case .unpause(let number):
                 let domain = try requireUnpausable(number)
                 try consumeSavedState(of: domain, at: instant)
-                domains[number]?.state = .running
-                record(.started, domain.identity, at: instant)
-                if domain.endAsked != nil { scheduleGuestEnd(of: domain, from: instant) }
+                takePause(from: domain, at: instant)
+            case .pause(let number) where domains[number]?.isHeld == true: addPause(to: number, now: instant)
             case .pause(let number):
                 let domain = try requireRunning(number)
                 domains[number]?.state = .paused

@@ -43,9 +43,9 @@ extension SimulatedHostModel {
         }
         domains[number]?.savedState = nil
         domains[number]?.isSent = false
-        domains[number]?.state = .running
-        record(.started, domain.identity, at: instant)
-        if domain.endAsked != nil { scheduleGuestEnd(of: domain, from: instant) }
+        // A guest that was paused meanwhile stays paused.
+        domains[number]?.state = .paused
+        takePause(from: domain, at: instant)
     }
 
     mutating func consumeSavedState(of domain: SimulatedDomain, at instant: MonotonicInstant) throws(SimulatedRefusal) {

@@ -34,6 +34,7 @@ package struct SimulatedHostModel: Sendable {
     var arrivals: [DomainOperationID: SimulatedArrival] = [:]
     /// The running time of each domain.
     var runs: [UInt32: SimulatedRun] = [:]
+    var fencing = SimulatedFencing()
     /// The changes since the last call of `advance`.
     var changes: [SimulatedHostChange] = []
 
@@ -71,7 +72,10 @@ package struct SimulatedHostModel: Sendable {
     }
 
     /// The next time at which `advance` has work, or nil if nothing is in progress.
-    package var nextDeadline: MonotonicInstant? { steps.first?.deadline }
+    package var nextDeadline: MonotonicInstant? {
+        guard let reset = watchdogDeadline else { return steps.first?.deadline }
+        return min(reset, steps.first?.deadline ?? reset)
+    }
 
     /// Whether there are changes that `advance` has not returned yet.
     package var hasChanges: Bool { !changes.isEmpty }
@@ -80,7 +84,12 @@ package struct SimulatedHostModel: Sendable {
 
     /// Applies everything that is due by `now`, each step at its own time. Returns the changes in order.
     package mutating func advance(to now: MonotonicInstant) -> [SimulatedHostChange] {
-        while let step = steps.popFirst(dueBy: now) { take(step) }
+        let reset = watchdogDeadline.flatMap { $0 <= now ? $0 : nil }
+        while let step = steps.popFirst(dueBy: reset ?? now) { take(step) }
+        if let reset {
+            record(.reset, nil, at: reset)
+            stopEverything(at: reset)
+        }
         let told = changes
         changes = []
         return told
@@ -92,15 +101,7 @@ package struct SimulatedHostModel: Sendable {
     package mutating func powerCut(newBoot: UniqueIdentifier, now: MonotonicInstant) -> [SimulatedHostChange] {
         precondition(newBoot != boot, "a host booted twice under the identifier \(boot)")
         var told = advance(to: now)
-        steps = StepQueue()
-        hanging = []
-        waitingFaults = []
-        destroyWaiters = [:]
-        arrivals = [:]
-        for number in domains.keys.sorted() {
-            guard let domain = domains.removeValue(forKey: number) else { continue }
-            record(.stopped, domain.identity, at: now)
-        }
+        stopEverything(at: now)
         nextDomain = 1
         boot = newBoot
         record(.booted, nil, at: now)
@@ -110,6 +111,19 @@ package struct SimulatedHostModel: Sendable {
     }
 
     // MARK: Helpers
+
+    private mutating func stopEverything(at now: MonotonicInstant) {
+        fencing = SimulatedFencing()
+        steps = StepQueue()
+        hanging = []
+        waitingFaults = []
+        destroyWaiters = [:]
+        arrivals = [:]
+        for number in domains.keys.sorted() {
+            guard let domain = domains.removeValue(forKey: number) else { continue }
+            record(.stopped, domain.identity, at: now)
+        }
+    }
 
     mutating func record(_ kind: SimulatedHostEventKind, _ domain: SimulatedDomainIdentity?, at instant: MonotonicInstant) {
         if let domain {

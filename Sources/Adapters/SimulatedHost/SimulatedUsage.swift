@@ -18,6 +18,7 @@ struct SimulatedRun: Hashable, Sendable {
             former = length(at: instant)
             since = nil
         case .booted, .created, .dumped, .savedStateWritten, .savedStateConsumed, .savedStateRemoved, .sent, .received: break
+        case .reset, .barred, .unbarred: break
         }
     }
 

@@ -113,7 +113,7 @@ extension PoolSimulation {
         share(event, of: server)
         guard let domain = event.domain, let ownership = domain.ownership else { return }
         switch event.kind {
-        case .booted, .savedStateWritten, .savedStateRemoved, .sent: break
+        case .booted, .savedStateWritten, .savedStateRemoved, .sent, .reset, .barred, .unbarred: break
         case .received:
             report.counts.receptions += 1
             if plantedBug == .runsReceived { begin(.unpause(domain: domain.number), on: server, for: nil) }
