@@ -77,6 +77,11 @@ test-server: package ## Install the package on emulated Debian 12 and 13 servers
 	Deploy/install-packages.sh servers
 	Tests/Server/test-server.py $(PACKAGES) $(PARTS)
 
+.PHONY: test-model
+test-model: ## Check the rules of leases and fencing with Spin, and that each broken rule is found (2 minutes, 1.1 GiB)
+	@Deploy/install-packages.sh model
+	Tests/FencingModel/check.sh
+
 test-xl: release ## Compare how ovm and xl read disks and vm.cfg files (needs libxen-dev, no Xen)
 	OVM_BINARY=$(OVM) Tests/XlComparison/compare-readers.py
 
