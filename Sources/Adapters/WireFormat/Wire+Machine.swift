@@ -23,6 +23,7 @@ extension WireMachineState {
         if let awaited = machine.awaitedStart { awaitedStart = WireAwaitedStart(awaited) }
         isLocked = machine.isLocked
         leftovers = machine.leftovers.map { WireLeftover($0) }
+        if let time = machine.migratedAt { migratedAtMilliseconds = time.milliseconds }
         tags = machine.tags.sorted { $0.key < $1.key }.map { tag in
             .with {
                 $0.key = tag.key.text
@@ -46,6 +47,7 @@ extension WireMachineState {
         if hasAwaitedStart { machine.awaitedStart = try awaitedStart.model() }
         machine.isLocked = isLocked
         machine.leftovers = try leftovers.converted { (wire) throws(WireError) in try wire.model() }
+        if hasMigratedAtMilliseconds { machine.migratedAt = PoolTime(milliseconds: migratedAtMilliseconds) }
         for tag in tags { machine.tags[try WireField.tagKey(tag.key, "tag.key")] = tag.value }
         machine.createdAt = LogIndex(createdAt)
         machine.changedAt = LogIndex(changedAt)

@@ -53,6 +53,7 @@ extension WireCreatePool {
 extension WireChangeSettings {
     init(_ change: PoolSettingsChange) {
         self.init()
+        if change.capacity != CapacityChange() { capacity = WireCapacity(change.capacity) }
         if let ratio = change.overcommitRatio { overcommitRatio = Int64(ratio) }
         if let limit = change.voterLimit { voterLimit = Int64(limit) }
         if let time = change.voterReplacement { voterReplacementNanoseconds = time.wholeNanoseconds }
@@ -63,11 +64,13 @@ extension WireChangeSettings {
     }
 
     func model() throws(WireError) -> PoolSettingsChange {
-        PoolSettingsChange(
+        var change = PoolSettingsChange(
             overcommitRatio: hasOvercommitRatio ? try WireField.amount(overcommitRatio, "settings.overcommit_ratio") : nil,
             voterLimit: hasVoterLimit ? try WireField.amount(voterLimit, "settings.voter_limit") : nil,
             voterReplacement: hasVoterReplacementNanoseconds ? .nanoseconds(voterReplacementNanoseconds) : nil,
             allowedDiskPaths: allowedDiskPaths, disallowedDiskPaths: disallowedDiskPaths,
             correctsTime: correctsTime, voters: hasVoters ? try voters.servers.converted(WireField.member) : nil)
+        change.capacity = try capacity.model()
+        return change
     }
 }

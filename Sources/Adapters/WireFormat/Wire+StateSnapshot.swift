@@ -17,6 +17,7 @@ extension WirePoolStateSnapshot {
         formatVersion = Int64(parts.formatVersion)
         overcommitRatio = Int64(parts.settings.overcommitRatio)
         voterLimit = Int64(parts.settings.voterLimit)
+        if parts.settings.capacity != CapacitySettings() { capacity = WireCapacity(CapacityChange(to: parts.settings.capacity)) }
         if parts.settings.changedAt > .zero {
             voterReplacementNanoseconds = parts.settings.voterReplacement.wholeNanoseconds
             settingsChangedAt = parts.settings.changedAt.number
@@ -56,6 +57,7 @@ extension WirePoolStateSnapshot {
         if hasAuthorityWantedSince { parts.authority.wantedSince = LogIndex(authorityWantedSince) }
         parts.formatVersion = try WireField.amount(formatVersion, "snapshot.format_version")
         parts.settings.overcommitRatio = try WireField.amount(overcommitRatio, "snapshot.overcommit_ratio")
+        parts.settings.capacity = CapacitySettings().changed(by: try capacity.model())
         parts.settings.voterLimit = try WireField.amount(voterLimit, "snapshot.voter_limit")
         if hasVoterReplacementNanoseconds { parts.settings.voterReplacement = .nanoseconds(voterReplacementNanoseconds) }
         parts.settings.changedAt = LogIndex(settingsChangedAt)

@@ -16,6 +16,7 @@ package struct PoolSummary: Hashable, Sendable {
 package struct PoolSettings: Hashable, Sendable {
     /// Virtual CPUs per physical CPU.
     package var overcommitRatio = 4
+    package var capacity = CapacitySettings()
     /// The maximum number of servers that vote.
     package var voterLimit = 5
     /// The voters that an administrator has chosen, sorted. Empty if the pool chooses them, within `voterLimit`.

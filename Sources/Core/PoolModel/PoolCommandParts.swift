@@ -26,6 +26,7 @@ package struct NewServer: Hashable, Sendable {
     package let peerAddress: String
     /// `HOST:PORT` of the query port.
     package let apiAddress: String
+    /// In a join, the token decides the roles, unless these are empty: then the server joins as a witness.
     package let roles: ServerRoles
     /// SHA-256 of the server's public key.
     package let key: SHA256Digest
@@ -264,6 +265,7 @@ package struct ConfigurationChange: Hashable, Sendable {
 package struct PoolSettingsChange: Hashable, Sendable {
     /// Virtual CPUs per physical CPU, 1 to 64.
     package let overcommitRatio: Int?
+    package var capacity = CapacityChange()
     /// The maximum number of voters: 1, 3, 5 or 7.
     package let voterLimit: Int?
     /// The time after which a caught-up server replaces a silent voter. Whole seconds, 10 s to 30 days.

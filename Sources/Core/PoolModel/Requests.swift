@@ -106,6 +106,8 @@ extension PoolCommand {
     /// The oldest data format that has this command. The switch has no default, so that the compiler asks about each new command.
     package var minimumFormat: Int {
         switch self {
+        case .changeSettings(let change) where change.capacity != CapacityChange(): 3
+        case .join(let request) where request.server.roles.isEmpty: 3
         case .createPool, .raiseFormat, .recoverPool, .changeSettings, .cancelTask, .createMachine, .createRule, .createAccount,
             .createGroup, .addRepository, .createVolume, .createTemplate, .hello, .released, .sessionBlocked, .serverFacts,
             .unmanagedDomains, .reachability, .observed, .migrationReported, .leftoverGone, .savedStateRemoved, .storageReported,

@@ -50,6 +50,9 @@ extension Server {
     /// The identifier of no data directory.
     private static let noStorage = UniqueIdentifier(high: 0, low: 0)
 
+    /// Whether the server only votes. It has no role, so it gets no virtual machines and no storage jobs, and needs no Xen.
+    package var isWitness: Bool { roles.isEmpty }
+
     /// Whether the pool was started again without this server (`ovm pool recover`). Its data directory counts no more, so the server must
     /// join again.
     package var mustJoinAgain: Bool { storage == Self.noStorage }

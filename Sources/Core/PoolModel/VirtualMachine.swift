@@ -26,6 +26,8 @@ package struct VirtualMachine: Hashable, Sendable {
     package var awaitedStart: AwaitedStart?
     /// The leftovers of ended migrations on servers, oldest first.
     package var leftovers: [MachineLeftover] = []
+    /// The beginning of the last attempt to migrate it. Nil if there was none since the pool has data format 3.
+    package var migratedAt: PoolTime?
     /// The newest epoch of a placement, or of an attempt to migrate.
     package var epoch = PlacementEpoch.none
     package var tags: [TagKey: String] = [:]

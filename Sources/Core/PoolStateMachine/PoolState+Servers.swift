@@ -138,7 +138,8 @@ extension PoolState {
         try serverTable.checkJoiner(request.server)
         let new = NewServer(
             name: request.server.name, peerAddress: request.server.peerAddress, apiAddress: request.server.apiAddress,
-            roles: stored.token.roles, key: request.server.key, storage: request.server.storage, hardware: request.server.hardware)
+            roles: request.server.roles.isEmpty ? [] : stored.token.roles, key: request.server.key, storage: request.server.storage,
+            hardware: request.server.hardware)
         let id = serverTable.add(new, context)
         joinTokens.use(request.token, for: id, key: request.server.key)
         context.note(.server, new.name.text, .serverJoined, .serverHasJoined(server: new.name, number: id))

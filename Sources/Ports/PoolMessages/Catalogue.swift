@@ -5,6 +5,7 @@ package enum Catalogue {
     /// The text of each template, by its code.
     package static let texts: [String: String] = Dictionary(
         uniqueKeysWithValues: [
+            CapacityWords.all,
             AccountWords.all, AgentWords.all, MachineWords.all, MigrationWords.all, PlacementWords.all, PoolWords.all, RuleWords.all,
             ServerWords.all, StorageWords.all,
         ].joined().map { ($0.key.code, $0.value) })

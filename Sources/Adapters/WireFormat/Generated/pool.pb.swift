@@ -697,10 +697,70 @@ nonisolated struct WireCreatePool: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
+nonisolated struct WireCapacity: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var refusesStarts: Bool {
+    get {_refusesStarts ?? false}
+    set {_refusesStarts = newValue}
+  }
+  /// Returns true if `refusesStarts` has been explicitly set.
+  var hasRefusesStarts: Bool {self._refusesStarts != nil}
+  /// Clears the value of `refusesStarts`. Subsequent reads from it will return its default value.
+  mutating func clearRefusesStarts() {self._refusesStarts = nil}
+
+  var isBalanceAutomatic: Bool {
+    get {_isBalanceAutomatic ?? false}
+    set {_isBalanceAutomatic = newValue}
+  }
+  /// Returns true if `isBalanceAutomatic` has been explicitly set.
+  var hasIsBalanceAutomatic: Bool {self._isBalanceAutomatic != nil}
+  /// Clears the value of `isBalanceAutomatic`. Subsequent reads from it will return its default value.
+  mutating func clearIsBalanceAutomatic() {self._isBalanceAutomatic = nil}
+
+  var balanceThreshold: Int64 {
+    get {_balanceThreshold ?? 0}
+    set {_balanceThreshold = newValue}
+  }
+  /// Returns true if `balanceThreshold` has been explicitly set.
+  var hasBalanceThreshold: Bool {self._balanceThreshold != nil}
+  /// Clears the value of `balanceThreshold`. Subsequent reads from it will return its default value.
+  mutating func clearBalanceThreshold() {self._balanceThreshold = nil}
+
+  var balanceQuietSeconds: Int64 {
+    get {_balanceQuietSeconds ?? 0}
+    set {_balanceQuietSeconds = newValue}
+  }
+  /// Returns true if `balanceQuietSeconds` has been explicitly set.
+  var hasBalanceQuietSeconds: Bool {self._balanceQuietSeconds != nil}
+  /// Clears the value of `balanceQuietSeconds`. Subsequent reads from it will return its default value.
+  mutating func clearBalanceQuietSeconds() {self._balanceQuietSeconds = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _refusesStarts: Bool? = nil
+  fileprivate var _isBalanceAutomatic: Bool? = nil
+  fileprivate var _balanceThreshold: Int64? = nil
+  fileprivate var _balanceQuietSeconds: Int64? = nil
+}
+
 nonisolated struct WireChangeSettings: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  var capacity: WireCapacity {
+    get {_capacity ?? WireCapacity()}
+    set {_capacity = newValue}
+  }
+  /// Returns true if `capacity` has been explicitly set.
+  var hasCapacity: Bool {self._capacity != nil}
+  /// Clears the value of `capacity`. Subsequent reads from it will return its default value.
+  mutating func clearCapacity() {self._capacity = nil}
 
   var overcommitRatio: Int64 {
     get {_overcommitRatio ?? 0}
@@ -750,6 +810,7 @@ nonisolated struct WireChangeSettings: Sendable {
 
   init() {}
 
+  fileprivate var _capacity: WireCapacity? = nil
   fileprivate var _overcommitRatio: Int64? = nil
   fileprivate var _voterLimit: Int64? = nil
   fileprivate var _voterReplacementNanoseconds: Int64? = nil
@@ -5624,6 +5685,15 @@ nonisolated struct WireMachineState: @unchecked Sendable {
     set {_uniqueStorage()._leftovers = newValue}
   }
 
+  var migratedAtMilliseconds: Int64 {
+    get {_storage._migratedAtMilliseconds ?? 0}
+    set {_uniqueStorage()._migratedAtMilliseconds = newValue}
+  }
+  /// Returns true if `migratedAtMilliseconds` has been explicitly set.
+  var hasMigratedAtMilliseconds: Bool {_storage._migratedAtMilliseconds != nil}
+  /// Clears the value of `migratedAtMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearMigratedAtMilliseconds() {_uniqueStorage()._migratedAtMilliseconds = nil}
+
   var tags: [WireTag] {
     get {_storage._tags}
     set {_uniqueStorage()._tags = newValue}
@@ -6784,6 +6854,16 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
     get {_storage._voterLimit}
     set {_uniqueStorage()._voterLimit = newValue}
   }
+
+  /// Absent if these settings are those of a new pool.
+  var capacity: WireCapacity {
+    get {_storage._capacity ?? WireCapacity()}
+    set {_uniqueStorage()._capacity = newValue}
+  }
+  /// Returns true if `capacity` has been explicitly set.
+  var hasCapacity: Bool {_storage._capacity != nil}
+  /// Clears the value of `capacity`. Subsequent reads from it will return its default value.
+  mutating func clearCapacity() {_uniqueStorage()._capacity = nil}
 
   var poolTimeMilliseconds: Int64 {
     get {_storage._poolTimeMilliseconds}
@@ -8246,9 +8326,58 @@ nonisolated extension WireCreatePool: SwiftProtobuf.Message, SwiftProtobuf._Mess
   }
 }
 
+nonisolated extension WireCapacity: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Capacity"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}refuses_starts\0\u{3}is_balance_automatic\0\u{3}balance_threshold\0\u{3}balance_quiet_seconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self._refusesStarts) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self._isBalanceAutomatic) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._balanceThreshold) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self._balanceQuietSeconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._refusesStarts {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._isBalanceAutomatic {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._balanceThreshold {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._balanceQuietSeconds {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireCapacity, rhs: WireCapacity) -> Bool {
+    if lhs._refusesStarts != rhs._refusesStarts {return false}
+    if lhs._isBalanceAutomatic != rhs._isBalanceAutomatic {return false}
+    if lhs._balanceThreshold != rhs._balanceThreshold {return false}
+    if lhs._balanceQuietSeconds != rhs._balanceQuietSeconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2},capacity\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8263,6 +8392,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 7: try { try decoder.decodeSingularMessageField(value: &self._voters) }()
       case 90: try { try decoder.decodeRepeatedStringField(value: &self.allowedDiskPaths) }()
       case 91: try { try decoder.decodeRepeatedStringField(value: &self.disallowedDiskPaths) }()
+      case 135: try { try decoder.decodeSingularMessageField(value: &self._capacity) }()
       default: break
       }
     }
@@ -8294,10 +8424,14 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.disallowedDiskPaths.isEmpty {
       try visitor.visitRepeatedStringField(value: self.disallowedDiskPaths, fieldNumber: 91)
     }
+    try { if let v = self._capacity {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireChangeSettings, rhs: WireChangeSettings) -> Bool {
+    if lhs._capacity != rhs._capacity {return false}
     if lhs._overcommitRatio != rhs._overcommitRatio {return false}
     if lhs._voterLimit != rhs._voterLimit {return false}
     if lhs._voterReplacementNanoseconds != rhs._voterReplacementNanoseconds {return false}
@@ -16815,7 +16949,7 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachineState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}definition\0\u{1}phase\0\u{1}cause\0\u{1}epoch\0\u{3}last_server\0\u{1}leftovers\0\u{1}tags\0\u{3}created_at\0\u{3}changed_at\0\u{3}preferred_servers\0\u{3}awaited_start\0\u{1}owner\0\u{1}group\0\u{4}.is_locked\0\u{4}K\u{1}migrated_at_milliseconds\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -16825,6 +16959,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _epoch: UInt64 = 0
     var _lastServer: UInt64? = nil
     var _leftovers: [WireLeftover] = []
+    var _migratedAtMilliseconds: Int64? = nil
     var _tags: [WireTag] = []
     var _createdAt: UInt64 = 0
     var _changedAt: UInt64 = 0
@@ -16850,6 +16985,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       _epoch = source._epoch
       _lastServer = source._lastServer
       _leftovers = source._leftovers
+      _migratedAtMilliseconds = source._migratedAtMilliseconds
       _tags = source._tags
       _createdAt = source._createdAt
       _changedAt = source._changedAt
@@ -16891,6 +17027,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 13: try { try decoder.decodeSingularUInt64Field(value: &_storage._owner) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._group) }()
         case 60: try { try decoder.decodeSingularBoolField(value: &_storage._isLocked) }()
+        case 135: try { try decoder.decodeSingularInt64Field(value: &_storage._migratedAtMilliseconds) }()
         default: break
         }
       }
@@ -16948,6 +17085,9 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._isLocked != false {
         try visitor.visitSingularBoolField(value: _storage._isLocked, fieldNumber: 60)
       }
+      try { if let v = _storage._migratedAtMilliseconds {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 135)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -16964,6 +17104,7 @@ nonisolated extension WireMachineState: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._epoch != rhs_storage._epoch {return false}
         if _storage._lastServer != rhs_storage._lastServer {return false}
         if _storage._leftovers != rhs_storage._leftovers {return false}
+        if _storage._migratedAtMilliseconds != rhs_storage._migratedAtMilliseconds {return false}
         if _storage._tags != rhs_storage._tags {return false}
         if _storage._createdAt != rhs_storage._createdAt {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
@@ -18736,7 +18877,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{2}!capacity\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -18746,6 +18887,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _formatVersion: Int64 = 0
     var _overcommitRatio: Int64 = 0
     var _voterLimit: Int64 = 0
+    var _capacity: WireCapacity? = nil
     var _poolTimeMilliseconds: Int64 = 0
     var _appliedIndex: UInt64 = 0
     var _nextServer: UInt64 = 0
@@ -18792,6 +18934,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _formatVersion = source._formatVersion
       _overcommitRatio = source._overcommitRatio
       _voterLimit = source._voterLimit
+      _capacity = source._capacity
       _poolTimeMilliseconds = source._poolTimeMilliseconds
       _appliedIndex = source._appliedIndex
       _nextServer = source._nextServer
@@ -18875,6 +19018,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 90: try { try decoder.decodeRepeatedStringField(value: &_storage._allowedDiskPaths) }()
         case 101: try { try decoder.decodeRepeatedMessageField(value: &_storage._accounts) }()
         case 102: try { try decoder.decodeRepeatedMessageField(value: &_storage._groups) }()
+        case 135: try { try decoder.decodeSingularMessageField(value: &_storage._capacity) }()
         default: break
         }
       }
@@ -18995,6 +19139,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._groups.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._groups, fieldNumber: 102)
       }
+      try { if let v = _storage._capacity {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -19011,6 +19158,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._formatVersion != rhs_storage._formatVersion {return false}
         if _storage._overcommitRatio != rhs_storage._overcommitRatio {return false}
         if _storage._voterLimit != rhs_storage._voterLimit {return false}
+        if _storage._capacity != rhs_storage._capacity {return false}
         if _storage._poolTimeMilliseconds != rhs_storage._poolTimeMilliseconds {return false}
         if _storage._appliedIndex != rhs_storage._appliedIndex {return false}
         if _storage._nextServer != rhs_storage._nextServer {return false}

@@ -78,7 +78,7 @@ struct OperationReview {
         if let bandwidth = wish.bandwidth, !(1...MigrationRequest.mostBandwidth).contains(bandwidth) {
             throw Refused(.invalidValue, .bandwidthOutOfRange(limit: MigrationRequest.mostBandwidth, bandwidth: bandwidth))
         }
-        let wanted = try wish.target.map { (reference) throws(Refused) in try state.serverTable.existing(reference).id }
+        let wanted = try wish.target.map { (reference) throws(Refused) in try state.serverTable.host(reference).id }
         try machine.requireMovable()
         guard let placement = machine.placement, let source = state.servers[placement.server], source.isSessionOpen, source.isReachable,
             placement.session == source.session, let outlook = state.placer.migrationOutlook(of: machine, to: wanted)
@@ -87,7 +87,9 @@ struct OperationReview {
         }
         let target = try state.placer.chosen(
             for: machine, state.placer.shown(outlook.decision, to: state.visibility(of: principal)), wanted)
-        return machine.migrate(
+        var moved = machine
+        if state.formatVersion >= 3 { moved.migratedAt = state.poolTime }
+        return moved.migrate(
             to: target.id, isLive: outlook.isLive, bandwidth: wish.bandwidth, task: state.context.newTask, state.directory)
     }
 

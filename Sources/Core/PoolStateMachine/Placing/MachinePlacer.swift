@@ -45,7 +45,7 @@ struct MachinePlacer {
         let isOwed =
             machine.awaitedStart != nil && machine.lastServer != nil || moving.flatMap { state.servers[$0.server]?.isInMaintenance } == true
         let share = isOwed ? nil : BridgeShare(of: machine, in: state)
-        let candidates = state.activeServers.map { candidate($0, asking: machine, share) }
+        let candidates = state.activeServers.compactMap { $0.isWitness ? nil : candidate($0, asking: machine, share) }
         let question = PlacementQuestion(
             requirements: requirements, preferredServers: machine.preferredServers, candidates: candidates,
             overcommitRatio: state.settings.overcommitRatio, leftOut: without,
@@ -66,7 +66,7 @@ struct MachinePlacer {
             reservations: share?.limiting(reserved, on: server, for: machine.requirements.interfaces) ?? reserved)
     }
 
-    private func availability(of server: Server) -> ServerAvailability {
+    func availability(of server: Server) -> ServerAvailability {
         if server.death != nil { return .dead }
         if server.mustJoinAgain { return .lost }
         if server.session == .none { return .joining }

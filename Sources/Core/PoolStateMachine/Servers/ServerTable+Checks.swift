@@ -82,9 +82,16 @@ extension ServerTable {
             if let server = all[id], server.isRemoved {
                 throw Refused(.serverNotFound, .preferredServerRemoved(server: server.name))
             }
-            found.insert(try activeServer(id).id)
+            found.insert(try host(.numbered(try activeServer(id).id)).id)
         }
         return found.sorted()
+    }
+
+    /// The server that a request names as a place for a virtual machine.
+    func host(_ reference: MemberReference) throws(Refused) -> Server {
+        let server = try existing(reference)
+        guard !server.isWitness else { throw Refused(.invalidValue, .serverIsWitness(server: server.name)) }
+        return server
     }
 
     /// The server that a request names. It was not removed.

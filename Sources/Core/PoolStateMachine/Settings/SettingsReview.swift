@@ -15,6 +15,7 @@ struct SettingsReview {
         var settings = state.settings
         if let references = change.voters { settings.voters = try voters(references) }
         settings.overcommitRatio = change.overcommitRatio ?? settings.overcommitRatio
+        settings.capacity = settings.capacity.changed(by: change.capacity)
         settings.voterLimit = change.voterLimit ?? settings.voterLimit
         settings.voterReplacement = change.voterReplacement ?? settings.voterReplacement
         settings.allowedDiskPaths = Self.paths(
@@ -79,6 +80,12 @@ struct SettingsReview {
         if let ratio = change.overcommitRatio, !PoolLimits.overcommitRatio.contains(ratio) {
             throw Refused(.invalidValue, .overcommitRatioOutOfRange(ratio: ratio))
         }
+        if let threshold = change.capacity.balanceThreshold, !CapacitySettings.thresholds.contains(threshold) {
+            throw Refused(.invalidValue, .balanceThresholdOutOfRange)
+        }
+        if let seconds = change.capacity.balanceQuietSeconds, !CapacitySettings.quietSeconds.contains(seconds) {
+            throw Refused(.invalidValue, .balanceQuietTimeOutOfRange)
+        }
         if let limit = change.voterLimit, !PoolLimits.voterLimits.contains(limit) {
             throw Refused(.invalidValue, .voterLimitInvalid(limit: limit))
         }
@@ -99,6 +106,13 @@ struct SettingsReview {
         }
         if state.settings.overcommitRatio != former.overcommitRatio {
             changes.append(.overcommitRatioChanged(former: former.overcommitRatio, ratio: state.settings.overcommitRatio))
+        }
+        let capacity = state.settings.capacity
+        if capacity.admission != former.capacity.admission { changes.append(.admissionChanged(admission: capacity.admission.rawValue)) }
+        if capacity != former.capacity.changed(by: CapacityChange(admission: capacity.admission)) {
+            changes.append(
+                .automaticBalanceChanged(
+                    on: capacity.isBalanceAutomatic, threshold: capacity.balanceThreshold, seconds: capacity.balanceQuietSeconds))
         }
         if state.settings.voterLimit != former.voterLimit {
             changes.append(.voterLimitChanged(former: former.voterLimit, limit: state.settings.voterLimit))
