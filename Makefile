@@ -29,11 +29,11 @@ deps: ## Install missing Debian packages (as root), or print their names
 pages-if-possible: deps
 	@$(MAKE) --no-print-directory pages || echo "The libraries of the web UI cannot be fetched, so the program has none. Try again later: make pages"
 
-build: deps pages-if-possible ## Build as for the tests, and check the imports of all modules (DEBUG_INFO=dwarf: for a debugger)
+build: deps pages-if-possible ## Build for debugging, and check the imports of all modules (DEBUG_INFO=dwarf: for a debugger)
 	swift build $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
 release: deps pages-if-possible ## Build for release. The program contains Swift's libraries, so it runs without Swift
-	swift build -c release --product ovm --static-swift-stdlib $(OPTIONS) -debug-info-format $(DEBUG_INFO)
+	OVM_STATIC=1 swift build -c release --product ovm $(OPTIONS) -debug-info-format $(DEBUG_INFO)
 
 lint: ## Check the formatting
 	swift format lint --strict --parallel -r Sources Tests Package.swift
@@ -53,13 +53,13 @@ test: deps pages-if-possible lint ## Everything that a change must pass: lint, a
 	@mkdir -p .build && : > $(OVM_NOT_TESTED)
 	@$(MAKE) --no-print-directory test-alerts test-web-types
 	@$(MAKE) --no-print-directory deps-web || echo "No browser can be installed."
-	$(BUILD_TESTS)
-	@# Many tests wait, so the package is built beside them, at the lowest priority.
-	folder=$$(swift build --show-bin-path); \
-	  nice -n 19 $(MAKE) --no-print-directory package RELEASES=$(DEBIAN) > .build/package.log 2>&1 & \
-	  status=0; Tests/run.sh "$$folder" || status=1; wait $$! || { cat .build/package.log; status=1; }; exit $$status
-	@$(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN) --assume-old=package
-	Tests/XenLab/check.sh $(OVM)
+	$(BUILD_TESTS) -c release
+	@$(MAKE) --no-print-directory package RELEASES=$(DEBIAN)
+	Tests/run.sh $(CURDIR)/.build/release
+	@# The container and the emulated server need one core each. Two installations of packages must not run at once.
+	@Deploy/install-packages.sh laboratory || true; Deploy/install-packages.sh servers || true
+	$(MAKE) --no-print-directory test-unit RELEASES=$(DEBIAN) --assume-old=package > .build/test-unit.log 2>&1 & \
+	  status=0; Tests/XenLab/check.sh $(OVM) || status=1; wait $$! || status=1; cat .build/test-unit.log; exit $$status
 	@if [ -s $(OVM_NOT_TESTED) ]; then echo "All tests that ran have passed. These parts could not run:"; sed 's/^/- /' $(OVM_NOT_TESTED); \
 	  else echo "All tests have passed. No part was left out."; fi
 
@@ -102,7 +102,7 @@ test-storage: release ## Test the storage on a real LVM thin pool, on NFS 4.2 an
 	Tests/XenLab/san.sh $(OVM)
 
 .PHONY: demo-build
-# The demo has the build of `make test`, so each of them saves the other one time.
+# The demo has a debug build, which takes half the time.
 demo-build:
 	@if [ -x .build/debug/ovm ]; then echo "ovm is built already. The demo takes less than a minute, or some minutes if the sources changed."; \
 	  else echo "The first build takes about 8 minutes on two cores, and twice as long on slow ones. The demo then takes less than a minute."; fi

@@ -9,6 +9,22 @@ let strict: [SwiftSetting] = [
     .treatAllWarnings(as: .error),
 ]
 
+/// `make test` builds only once, for release, so the tests run the code that ships. They need the internal names of the modules for that.
+let testable: [SwiftSetting] = [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
+
+/// The tests themselves are never optimised, because that takes much longer than it saves.
+let unoptimised: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
+/// `OVM_STATIC=1` links Swift's libraries into the program, and compiles nothing again. With `--static-swift-stdlib`, the compiler would
+/// not find the module Testing. The exported names would take some megabytes that `strip` cannot remove.
+let staticLibraries: [LinkerSetting] =
+    Context.environment["OVM_STATIC"] == nil
+    ? []
+    : [
+        .unsafeFlags(["-static-stdlib", "-Xlinker", "--no-export-dynamic"]), .linkedLibrary("_FoundationCShims"),
+        .linkedLibrary("_FoundationCollections"), .linkedLibrary("swiftSynchronization"),
+    ]
+
 /// Core and the simulator are optimised in debug builds too, because the tests simulate hours of a pool. To debug them, set
 /// `OVM_DEBUG_CORE=1` for the build.
 let fast: [SwiftSetting] =
@@ -59,7 +75,7 @@ func module(
         path: "Sources/\(layer)/\(name)",
         exclude: ["DESIGN.md"] + exclude,
         resources: resources,
-        swiftSettings: strict + settings
+        swiftSettings: strict + testable + settings
     )
 }
 
@@ -67,7 +83,7 @@ func module(
 func tests(of name: String, alsoImport: [String] = [], exclude: [String] = [], settings: [SwiftSetting] = []) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: dependencies([name] + alsoImport), path: "Tests/\(name)Tests", exclude: exclude,
-        swiftSettings: strict + settings)
+        swiftSettings: strict + unoptimised + settings)
 }
 
 let core: [Target] = [
@@ -185,7 +201,7 @@ let services: [Target] = [
             "SimulatedHost",
             "DequeModule",
         ],
-        // Checks for overlapping access take 4 % of a simulation. No agent runs this module, and the tests keep the checks.
+        // Checks for overlapping access take 4 % of a simulation. This module changes no pool, and a debug build keeps the checks.
         settings: fast + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
 ]
 
@@ -202,8 +218,7 @@ let executables: [Target] = [
         ]),
         path: "Sources/Executables/ovm",
         swiftSettings: strict + xenHeaders,
-        // Swift would export all names of the program, which nothing uses. They take some megabytes that `strip` cannot remove.
-        linkerSettings: [.unsafeFlags(["-Xlinker", "--no-export-dynamic"], .when(configuration: .release))]
+        linkerSettings: staticLibraries
     )
 ]
 
@@ -283,8 +298,8 @@ let testTargets: [Target] = [
             "NIOPosix",
             "NIOHTTP1",
         ]),
-        path: "Tests/EndToEndTests", swiftSettings: strict),
-    .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict),
+        path: "Tests/EndToEndTests", swiftSettings: strict + unoptimised),
+    .testTarget(name: "TidyTests", path: "Tests/TidyTests", swiftSettings: strict + unoptimised),
 ]
 
 let package = Package(
