@@ -46,6 +46,7 @@ extension WireCommand {
                     $0.isReachable = isReachable
                 })
         case .rotateAuthority: .rotateAuthority(true)
+        case .alerts(let command): .alerts(WireAlertCommand(command))
         case .setCertificate(let web): .setCertificate(.with { if let web { $0.certificate = WireWebCertificate(web) } })
         case .replaceAuthority(let authority, let index):
             .replaceAuthority(
@@ -157,6 +158,7 @@ extension WireCommand {
         case .cancelTask(let task): return .cancelTask(TaskID(task))
         case .createRule(let wire): return .createRule(try wire.model())
         case .rotateAuthority: return .rotateAuthority
+        case .alerts(let wire): return .alerts(try wire.model())
         case .setCertificate(let wire): return .setCertificate(wire.hasCertificate ? try wire.certificate.model() : nil)
         case .replaceAuthority(let wire): return .replaceAuthority(try wire.authority.model(), asOf: LogIndex(wire.asOf))
         case .createCredential(let wire): return .createAccount(try wire.model())

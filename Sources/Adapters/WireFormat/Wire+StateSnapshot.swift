@@ -30,6 +30,7 @@ extension WirePoolStateSnapshot {
         lastAddress = parts.lastAddress
         chosenVoters = parts.settings.voters.map(\.number)
         if let web = parts.authority.web { webCertificate = WireWebCertificate(web) }
+        if parts.alerts != AlertTable() { alerts = WireAlertState(parts.alerts) }
         membersChangedAt = parts.membersChangedAt.number
         servers = parts.servers.map { WireServerState($0) }
         machines = parts.machines.map { WireMachineState($0) }
@@ -71,6 +72,7 @@ extension WirePoolStateSnapshot {
             try WireField.server(number, "snapshot.chosen_voters")
         }
         if hasWebCertificate { parts.authority.web = try webCertificate.model() }
+        if hasAlerts { parts.alerts = try alerts.model() }
         parts.membersChangedAt = LogIndex(membersChangedAt)
         parts.servers = try servers.converted { (wire) throws(WireError) in try wire.model() }
         parts.machines = try machines.converted { (wire) throws(WireError) in try wire.model() }

@@ -85,6 +85,10 @@ package indirect enum PoolCommand: Hashable, Sendable {
     /// Sets the organisation's certificate for the query port. Nil removes it.
     case setCertificate(WebCertificate?)
 
+    // MARK: Alerts
+
+    case alerts(AlertCommand)
+
     // MARK: Joining
 
     /// Stores a join token.

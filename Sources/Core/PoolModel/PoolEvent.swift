@@ -82,6 +82,10 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case timeCorrected = "time-corrected"
     case authorityWanted = "authority-wanted"
     case authorityReplaced = "authority-replaced"
+    case alertOpened = "alert-opened"
+    /// An open alert has another kind, or affects more objects.
+    case alertChanged = "alert-changed"
+    case alertEnded = "alert-ended"
     case accountCreated = "account-created"
     case accountRevoked = "account-revoked"
     case accountTokenReplaced = "account-token-replaced"

@@ -91,6 +91,7 @@ extension PoolState {
         case .recoverPool(let lost): try recover(without: lost)
         case .changeSettings(let change): try changeSettings(change)
         case .rotateAuthority: rotateAuthority()
+        case .alerts(let command): try alerts.carryOut(command, pool: pool?.name ?? "", &context)
         case .setCertificate(let certificate): try setCertificate(certificate)
         case .replaceAuthority(let authority, let index): try replaceAuthority(authority, asOf: index)
         }

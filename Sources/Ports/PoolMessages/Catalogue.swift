@@ -6,7 +6,8 @@ package enum Catalogue {
     package static let texts: [String: String] = Dictionary(
         uniqueKeysWithValues: [
             CapacityWords.all,
-            AccountWords.all, AgentWords.all, MachineWords.all, MigrationWords.all, PlacementWords.all, PoolWords.all, RuleWords.all,
+            AccountWords.all, AgentWords.all, AlertWords.all, MachineWords.all, MigrationWords.all, PlacementWords.all, PoolWords.all,
+            RuleWords.all,
             ServerWords.all, StorageWords.all,
         ].joined().map { ($0.key.code, $0.value) })
 

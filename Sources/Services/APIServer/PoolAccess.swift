@@ -155,6 +155,7 @@ extension PoolEventKind {
             .accountLoggedIn, .accountLoggedOut, .tokenCreated, .tokenRevoked, .serverJoined, .serverFacts, .serverLost, .serverReachable,
             .sessionOpened, .sessionReleased, .sessionBlocked, .maintenanceOn, .maintenanceOff, .settingChanged:
             true
+        case .alertOpened, .alertChanged, .alertEnded: true
         default: false
         }
     }

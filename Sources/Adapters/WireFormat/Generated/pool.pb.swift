@@ -3538,6 +3538,14 @@ nonisolated struct WireCommand: Sendable {
     set {kind = .setCertificate(newValue)}
   }
 
+  var alerts: WireAlertCommand {
+    get {
+      if case .alerts(let v)? = kind {return v}
+      return WireAlertCommand()
+    }
+    set {kind = .alerts(newValue)}
+  }
+
   var addRepository: WireAddRepository {
     get {
       if case .addRepository(let v)? = kind {return v}
@@ -3635,6 +3643,7 @@ nonisolated struct WireCommand: Sendable {
     case group(WireGroupRequest)
     case createGroup(WireCreateGroup)
     case setCertificate(WireSetCertificate)
+    case alerts(WireAlertCommand)
     case addRepository(WireAddRepository)
     case repository(WireRepositoryRequest)
     case createVolume(WireCreateVolume)
@@ -4310,6 +4319,257 @@ nonisolated struct WireRaftMessage: Sendable {
   }
 
   init() {}
+}
+
+/// In a change, an absent value stays as it is.
+nonisolated struct WireAlertSettings: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var changesMailTo: Bool = false
+
+  var mailTo: [String] = []
+
+  var mailFrom: String {
+    get {_mailFrom ?? String()}
+    set {_mailFrom = newValue}
+  }
+  /// Returns true if `mailFrom` has been explicitly set.
+  var hasMailFrom: Bool {self._mailFrom != nil}
+  /// Clears the value of `mailFrom`. Subsequent reads from it will return its default value.
+  mutating func clearMailFrom() {self._mailFrom = nil}
+
+  var mailServer: String {
+    get {_mailServer ?? String()}
+    set {_mailServer = newValue}
+  }
+  /// Returns true if `mailServer` has been explicitly set.
+  var hasMailServer: Bool {self._mailServer != nil}
+  /// Clears the value of `mailServer`. Subsequent reads from it will return its default value.
+  mutating func clearMailServer() {self._mailServer = nil}
+
+  var mailUser: String {
+    get {_mailUser ?? String()}
+    set {_mailUser = newValue}
+  }
+  /// Returns true if `mailUser` has been explicitly set.
+  var hasMailUser: Bool {self._mailUser != nil}
+  /// Clears the value of `mailUser`. Subsequent reads from it will return its default value.
+  mutating func clearMailUser() {self._mailUser = nil}
+
+  var mailPassword: String {
+    get {_mailPassword ?? String()}
+    set {_mailPassword = newValue}
+  }
+  /// Returns true if `mailPassword` has been explicitly set.
+  var hasMailPassword: Bool {self._mailPassword != nil}
+  /// Clears the value of `mailPassword`. Subsequent reads from it will return its default value.
+  mutating func clearMailPassword() {self._mailPassword = nil}
+
+  var webhook: String {
+    get {_webhook ?? String()}
+    set {_webhook = newValue}
+  }
+  /// Returns true if `webhook` has been explicitly set.
+  var hasWebhook: Bool {self._webhook != nil}
+  /// Clears the value of `webhook`. Subsequent reads from it will return its default value.
+  mutating func clearWebhook() {self._webhook = nil}
+
+  var proxy: String {
+    get {_proxy ?? String()}
+    set {_proxy = newValue}
+  }
+  /// Returns true if `proxy` has been explicitly set.
+  var hasProxy: Bool {self._proxy != nil}
+  /// Clears the value of `proxy`. Subsequent reads from it will return its default value.
+  mutating func clearProxy() {self._proxy = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _mailFrom: String? = nil
+  fileprivate var _mailServer: String? = nil
+  fileprivate var _mailUser: String? = nil
+  fileprivate var _mailPassword: String? = nil
+  fileprivate var _webhook: String? = nil
+  fileprivate var _proxy: String? = nil
+}
+
+nonisolated struct WireAlertCause: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var subject: String = String()
+
+  var severity: String = String()
+
+  var message: WireMessage {
+    get {_message ?? WireMessage()}
+    set {_message = newValue}
+  }
+  /// Returns true if `message` has been explicitly set.
+  var hasMessage: Bool {self._message != nil}
+  /// Clears the value of `message`. Subsequent reads from it will return its default value.
+  mutating func clearMessage() {self._message = nil}
+
+  var extent: Int64 = 0
+
+  var sinceMilliseconds: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _message: WireMessage? = nil
+}
+
+nonisolated struct WireAlertReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var present: [WireAlertCause] = []
+
+  var gone: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireAlertDelivery: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var way: String = String()
+
+  var through: UInt64 = 0
+
+  var failure: WireMessage {
+    get {_failure ?? WireMessage()}
+    set {_failure = newValue}
+  }
+  /// Returns true if `failure` has been explicitly set.
+  var hasFailure: Bool {self._failure != nil}
+  /// Clears the value of `failure`. Subsequent reads from it will return its default value.
+  mutating func clearFailure() {self._failure = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _failure: WireMessage? = nil
+}
+
+nonisolated struct WireAlertCommand: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var kind: WireAlertCommand.OneOf_Kind? = nil
+
+  var configure: WireAlertSettings {
+    get {
+      if case .configure(let v)? = kind {return v}
+      return WireAlertSettings()
+    }
+    set {kind = .configure(newValue)}
+  }
+
+  var report: WireAlertReport {
+    get {
+      if case .report(let v)? = kind {return v}
+      return WireAlertReport()
+    }
+    set {kind = .report(newValue)}
+  }
+
+  var delivered: WireAlertDelivery {
+    get {
+      if case .delivered(let v)? = kind {return v}
+      return WireAlertDelivery()
+    }
+    set {kind = .delivered(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Kind: Equatable, Sendable {
+    case configure(WireAlertSettings)
+    case report(WireAlertReport)
+    case delivered(WireAlertDelivery)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireAlert: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var id: UInt64 = 0
+
+  var cause: WireAlertCause {
+    get {_cause ?? WireAlertCause()}
+    set {_cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {self._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {self._cause = nil}
+
+  var endedAtMilliseconds: Int64 {
+    get {_endedAtMilliseconds ?? 0}
+    set {_endedAtMilliseconds = newValue}
+  }
+  /// Returns true if `endedAtMilliseconds` has been explicitly set.
+  var hasEndedAtMilliseconds: Bool {self._endedAtMilliseconds != nil}
+  /// Clears the value of `endedAtMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearEndedAtMilliseconds() {self._endedAtMilliseconds = nil}
+
+  var revision: UInt64 = 0
+
+  var unsent: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _cause: WireAlertCause? = nil
+  fileprivate var _endedAtMilliseconds: Int64? = nil
+}
+
+nonisolated struct WireAlertState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var settings: WireAlertSettings {
+    get {_settings ?? WireAlertSettings()}
+    set {_settings = newValue}
+  }
+  /// Returns true if `settings` has been explicitly set.
+  var hasSettings: Bool {self._settings != nil}
+  /// Clears the value of `settings`. Subsequent reads from it will return its default value.
+  mutating func clearSettings() {self._settings = nil}
+
+  var alerts: [WireAlert] = []
+
+  var revision: UInt64 = 0
+
+  var failures: [WireAlertDelivery] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _settings: WireAlertSettings? = nil
 }
 
 nonisolated struct WireForwardRefused: Sendable {
@@ -7023,6 +7283,16 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
     get {_storage._lastAddress}
     set {_uniqueStorage()._lastAddress = newValue}
   }
+
+  /// Absent if the pool never had an alert or a setting for alerts.
+  var alerts: WireAlertState {
+    get {_storage._alerts ?? WireAlertState()}
+    set {_uniqueStorage()._alerts = newValue}
+  }
+  /// Returns true if `alerts` has been explicitly set.
+  var hasAlerts: Bool {_storage._alerts != nil}
+  /// Clears the value of `alerts`. Subsequent reads from it will return its default value.
+  mutating func clearAlerts() {_uniqueStorage()._alerts = nil}
 
   var chosenVoters: [UInt64] {
     get {_storage._chosenVoters}
@@ -12662,7 +12932,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{2}N\u{1}alerts\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13144,6 +13414,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
           self.kind = .disksResolved(v)
         }
       }()
+      case 145: try {
+        var v: WireAlertCommand?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .alerts(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .alerts(v)
+        }
+      }()
       default: break
       }
     }
@@ -13306,6 +13589,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
     case .disksResolved?: try {
       guard case .disksResolved(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 67)
+    }()
+    case .alerts?: try {
+      guard case .alerts(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 145)
     }()
     case nil: break
     }
@@ -14654,6 +14941,395 @@ nonisolated extension WireRaftMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
   static func ==(lhs: WireRaftMessage, rhs: WireRaftMessage) -> Bool {
     if lhs.term != rhs.term {return false}
     if lhs.body != rhs.body {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertSettings"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}changes_mail_to\0\u{3}mail_to\0\u{3}mail_from\0\u{3}mail_server\0\u{3}mail_user\0\u{3}mail_password\0\u{1}webhook\0\u{1}proxy\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.changesMailTo) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.mailTo) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._mailFrom) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self._mailServer) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self._mailUser) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self._mailPassword) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self._webhook) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self._proxy) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.changesMailTo != false {
+      try visitor.visitSingularBoolField(value: self.changesMailTo, fieldNumber: 1)
+    }
+    if !self.mailTo.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.mailTo, fieldNumber: 2)
+    }
+    try { if let v = self._mailFrom {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._mailServer {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._mailUser {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._mailPassword {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._webhook {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._proxy {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertSettings, rhs: WireAlertSettings) -> Bool {
+    if lhs.changesMailTo != rhs.changesMailTo {return false}
+    if lhs.mailTo != rhs.mailTo {return false}
+    if lhs._mailFrom != rhs._mailFrom {return false}
+    if lhs._mailServer != rhs._mailServer {return false}
+    if lhs._mailUser != rhs._mailUser {return false}
+    if lhs._mailPassword != rhs._mailPassword {return false}
+    if lhs._webhook != rhs._webhook {return false}
+    if lhs._proxy != rhs._proxy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertCause: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertCause"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}severity\0\u{1}message\0\u{1}extent\0\u{3}since_milliseconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.severity) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._message) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.extent) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.sinceMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 1)
+    }
+    if !self.severity.isEmpty {
+      try visitor.visitSingularStringField(value: self.severity, fieldNumber: 2)
+    }
+    try { if let v = self._message {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.extent != 0 {
+      try visitor.visitSingularInt64Field(value: self.extent, fieldNumber: 4)
+    }
+    if self.sinceMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.sinceMilliseconds, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertCause, rhs: WireAlertCause) -> Bool {
+    if lhs.subject != rhs.subject {return false}
+    if lhs.severity != rhs.severity {return false}
+    if lhs._message != rhs._message {return false}
+    if lhs.extent != rhs.extent {return false}
+    if lhs.sinceMilliseconds != rhs.sinceMilliseconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}present\0\u{1}gone\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.present) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.gone) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.present.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.present, fieldNumber: 1)
+    }
+    if !self.gone.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.gone, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertReport, rhs: WireAlertReport) -> Bool {
+    if lhs.present != rhs.present {return false}
+    if lhs.gone != rhs.gone {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertDelivery: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertDelivery"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}way\0\u{1}through\0\u{1}failure\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.way) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.through) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._failure) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.way.isEmpty {
+      try visitor.visitSingularStringField(value: self.way, fieldNumber: 1)
+    }
+    if self.through != 0 {
+      try visitor.visitSingularUInt64Field(value: self.through, fieldNumber: 2)
+    }
+    try { if let v = self._failure {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertDelivery, rhs: WireAlertDelivery) -> Bool {
+    if lhs.way != rhs.way {return false}
+    if lhs.through != rhs.through {return false}
+    if lhs._failure != rhs._failure {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertCommand"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}configure\0\u{1}report\0\u{1}delivered\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: WireAlertSettings?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .configure(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .configure(v)
+        }
+      }()
+      case 2: try {
+        var v: WireAlertReport?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .report(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .report(v)
+        }
+      }()
+      case 3: try {
+        var v: WireAlertDelivery?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .delivered(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .delivered(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.kind {
+    case .configure?: try {
+      guard case .configure(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .report?: try {
+      guard case .report(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .delivered?: try {
+      guard case .delivered(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertCommand, rhs: WireAlertCommand) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlert: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Alert"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}cause\0\u{3}ended_at_milliseconds\0\u{1}revision\0\u{1}unsent\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._endedAtMilliseconds) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.unsent) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.id != 0 {
+      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
+    }
+    try { if let v = self._cause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._endedAtMilliseconds {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    if self.revision != 0 {
+      try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 4)
+    }
+    if !self.unsent.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unsent, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlert, rhs: WireAlert) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs._cause != rhs._cause {return false}
+    if lhs._endedAtMilliseconds != rhs._endedAtMilliseconds {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs.unsent != rhs.unsent {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAlertState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AlertState"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}alerts\0\u{1}revision\0\u{1}failures\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.alerts) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.alerts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.alerts, fieldNumber: 2)
+    }
+    if self.revision != 0 {
+      try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 3)
+    }
+    if !self.failures.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.failures, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAlertState, rhs: WireAlertState) -> Bool {
+    if lhs._settings != rhs._settings {return false}
+    if lhs.alerts != rhs.alerts {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs.failures != rhs.failures {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -18877,7 +19553,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{2}!capacity\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{2}!capacity\0\u{2}\u{a}alerts\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -18915,6 +19591,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _allowedDiskPaths: [String] = []
     var _storage: WireStorageState? = nil
     var _lastAddress: UInt64 = 0
+    var _alerts: WireAlertState? = nil
     var _chosenVoters: [UInt64] = []
     var _webCertificate: WireWebCertificate? = nil
 
@@ -18962,6 +19639,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _allowedDiskPaths = source._allowedDiskPaths
       _storage = source._storage
       _lastAddress = source._lastAddress
+      _alerts = source._alerts
       _chosenVoters = source._chosenVoters
       _webCertificate = source._webCertificate
     }
@@ -19019,6 +19697,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 101: try { try decoder.decodeRepeatedMessageField(value: &_storage._accounts) }()
         case 102: try { try decoder.decodeRepeatedMessageField(value: &_storage._groups) }()
         case 135: try { try decoder.decodeSingularMessageField(value: &_storage._capacity) }()
+        case 145: try { try decoder.decodeSingularMessageField(value: &_storage._alerts) }()
         default: break
         }
       }
@@ -19142,6 +19821,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._capacity {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
       } }()
+      try { if let v = _storage._alerts {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 145)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -19186,6 +19868,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._allowedDiskPaths != rhs_storage._allowedDiskPaths {return false}
         if _storage._storage != rhs_storage._storage {return false}
         if _storage._lastAddress != rhs_storage._lastAddress {return false}
+        if _storage._alerts != rhs_storage._alerts {return false}
         if _storage._chosenVoters != rhs_storage._chosenVoters {return false}
         if _storage._webCertificate != rhs_storage._webCertificate {return false}
         return true

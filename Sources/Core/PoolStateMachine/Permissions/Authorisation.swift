@@ -88,6 +88,8 @@ enum Authorisation {
             .account(let reference, .setPassword):
             account.map { reference == .numbered($0.id) || reference == .named($0.name) } ?? false ? .itself : .administer
         case .volume(_, .adoptFile): .administer
+        case .alerts(.configure): .administer
+        case .alerts(.report), .alerts(.delivered): nil
         case .machine(_, .assign(.some, _)), .volume(_, .approve), .template(_, .approve): .manage
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own
         case .volume, .createVolume, .template, .createTemplate: .own
@@ -101,10 +103,11 @@ enum Authorisation {
         }
     }
 
-    /// Whether this server may give the command. A server reports only about itself.
+    /// Whether this server may give the command. A server reports only about itself, and about alerts.
     private static func isWord(of server: ServerID, _ command: PoolCommand, _ state: PoolState) -> Bool {
         guard let known = state.servers[server], !known.isRemoved else { return false }
         switch command {
+        case .alerts(.report), .alerts(.delivered): return true
         case .hello(let hello): return hello.server == server
         case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .unmanagedDomains(let named, _, _),
             .observed(_, let named, _, _, _),
