@@ -76,7 +76,7 @@ struct FormatTests {
         try load { order.allSatisfy { $0.core?.state.formatVersion == Self.new } }
         let outcomes = try order.map(rename)
         scene.expect { $0.unsettled == nil }
-        scene.checkEverything()
+        scene.inspector.checkEverything()
 
         #expect(early == 0)
         #expect(outcomes == order.map { .done(.server($0.id)) })

@@ -27,8 +27,8 @@ extension PoolSimulation {
             case .listDomains(let number): list(number, on: server)
             case .perform(let id, let operation): ask(operation, id, on: server)
             case .cancel(let id): cancel(id, on: server)
-            case .performStorage(let attempt, let operation): perform(operation, attempt, on: server)
-            case .cancelStorage(let attempt): cancelStorage(attempt, on: server)
+            case .performStorage(let attempt, let operation): storageWorker.perform(operation, attempt, on: server)
+            case .cancelStorage(let attempt): storageWorker.cancelStorage(attempt, on: server)
             case .repositoriesChanged(let places): lookForRepositories(places, on: server)
             case .peersChanged(let peers): peersChanged(peers, of: server)
             case .makeAuthority:
@@ -45,7 +45,7 @@ extension PoolSimulation {
     // MARK: Disk
 
     private func store(_ write: RaftWrite, on server: SimulatedServer) {
-        noteBallot(of: write, server)
+        inspector.noteBallot(of: write, server)
         server.disk.ask(write)
         let isEarly = plantedBug == .acknowledgesBeforeDurable
         let slowness: ClosedRange<Int64> =
@@ -99,7 +99,7 @@ extension PoolSimulation {
 
     func send(_ message: PeerMessage, from server: SimulatedServer, to receiver: ServerID) {
         report.counts.messages += 1
-        noteVotes(message, from: server, to: receiver)
+        inspector.noteVotes(message, from: server, to: receiver)
         if Self.isVote(message), !isHealing, random.happens(settings.faults.crashAfterVoteMillionths) {
             queue.add(.crash(server.id, run: server.run), at: now + random.nanoseconds(1_000...3_000_000))
         }
@@ -151,7 +151,7 @@ extension PoolSimulation {
             return
         }
         guard !isPaused(server, event) else { return }
-        noteGrant(message, from: sender, to: receiver)
+        inspector.noteGrant(message, from: sender, to: receiver)
         step(server, .received(message, from: sender))
     }
 

@@ -107,7 +107,7 @@ extension PoolSimulation {
             if let sentence = checks.began(server.id, in: core.raft.term) { violated(sentence) }
             server.checkedCommit = core.raft.commitIndex
             server.configuration = core.raft.configuration
-            checkQuorums(server, core)
+            inspector.checkQuorums(server, core)
             server.lastApplied = core.state.appliedIndex
             server.begin(core)
             perform(effects, of: server)

@@ -30,7 +30,7 @@ extension PoolSimulation {
             if report.violations.isEmpty { violated("The healed pool does not settle: \(unsettled ?? "")") }
             return
         }
-        if report.violations.isEmpty { checkEverything() }
+        if report.violations.isEmpty { inspector.checkEverything() }
     }
 
     /// Helps servers that were down while all members that they knew were replaced. As an operator would, it writes the current members

@@ -56,6 +56,9 @@ package final class PoolSimulation {
     /// The report up to now.
     package var currentReport: SimulationReport { report }
 
+    var inspector: AgentInspector { AgentInspector(pool: self) }
+    var storageWorker: StorageWorker { StorageWorker(pool: self) }
+
     /// The servers by number.
     var serversInOrder: [SimulatedServer] { servers.values.sorted { $0.id < $1.id } }
 
@@ -83,7 +86,7 @@ package final class PoolSimulation {
         now = max(now, instant)
         report.events += 1
         dispatch(event)
-        if report.events % settings.fullCheckInterval == 0 { checkEverything() }
+        if report.events % settings.fullCheckInterval == 0 { inspector.checkEverything() }
     }
 
     private func dispatch(_ event: SimulationEvent) {
@@ -104,7 +107,7 @@ package final class PoolSimulation {
         case .replace(let id): replace(id)
         case .declareDead(let id): declareDead(id)
         case .crash(let id, let run): crash(id, run: run)
-        case .storageStep(let id, let run, let attempt): storageStep(id, run: run, attempt, event)
+        case .storageStep(let id, let run, let attempt): storageWorker.storageStep(id, run: run, attempt, event)
         case .clientRequest: clientRequest()
         case .fault(let kind): fault(kind)
         case .healed(let cut): heal(cut)
@@ -138,7 +141,7 @@ package final class PoolSimulation {
         guard server.isRunning else { return }
         let effects = server.step(input, at: server.clock.time(at: now))
         // The checks come first: answers among the effects are compared with the entries that this step committed.
-        checkAfterStep(server)
+        inspector.checkAfterStep(server)
         perform(effects, of: server)
         reschedule(server)
         followUp()

@@ -3,17 +3,17 @@ import PoolModel
 import RaftCore
 
 // Checks of votes and voters.
-extension PoolSimulation {
+extension AgentInspector {
     /// Records the end of the log when a vote or candidacy is written to disk, since the vote itself may be sent later.
     func noteBallot(of write: RaftWrite, _ server: SimulatedServer) {
         guard let state = write.hardState, state.votedFor != nil, let log = server.lastEntry else { return }
-        checks.noteLog(log, of: server.id, in: state.term)
+        pool.checks.noteLog(log, of: server.id, in: state.term)
     }
 
     /// Records a granted vote that reaches the candidate.
     func noteGrant(_ message: PeerMessage, from sender: ServerID, to receiver: ServerID) {
         guard case .raft(let raft) = message, case .voteAnswer(isGranted: true) = raft.body else { return }
-        checks.granted(by: sender, to: receiver, in: raft.term)
+        pool.checks.granted(by: sender, to: receiver, in: raft.term)
     }
 
     /// Checks a server's new configuration. Each of its quorums must share a server with each quorum of every other configuration that a
@@ -22,13 +22,13 @@ extension PoolSimulation {
         guard mayElect(core) else { return }
         let own = core.raft.configuration
         // Before the first commit there is no other configuration.
-        guard checks.configuration.voters.isEmpty || own.sharesEveryQuorum(with: checks.configuration) else {
-            return violated("A quorum of server \(server.id)'s configuration meets none of the committed configuration's quorums.")
+        guard pool.checks.configuration.voters.isEmpty || own.sharesEveryQuorum(with: pool.checks.configuration) else {
+            return pool.violated("A quorum of server \(server.id)'s configuration meets none of the committed configuration's quorums.")
         }
-        for other in serversInOrder where other.id != server.id {
+        for other in pool.serversInOrder where other.id != server.id {
             var isAlone = false
             other.examine { isAlone = mayElect($0) && !own.sharesEveryQuorum(with: $0.raft.configuration) }
-            if isAlone { violated("A quorum of server \(server.id)'s configuration meets none of server \(other.id)'s.") }
+            if isAlone { pool.violated("A quorum of server \(server.id)'s configuration meets none of server \(other.id)'s.") }
         }
     }
 
@@ -36,7 +36,7 @@ extension PoolSimulation {
     /// the servers that committed it have newer logs. Its configuration does not matter.
     private func mayElect(_ core: Agent) -> Bool {
         guard !core.raft.configuration.voters.isEmpty else { return false }
-        let (index, term) = checks.configurationEntry
+        let (index, term) = pool.checks.configurationEntry
         return core.raft.stateSnapshotIndex >= index || core.raft.term(at: index) == term
     }
 }
