@@ -23,6 +23,7 @@ extension WireAwaitedStart {
     init(_ awaited: AwaitedStart) {
         self.init()
         sharedRoots = awaited.sharedRoots
+        isFailover = awaited.isFailover
         failures = awaited.failures.map { failure in
             .with {
                 $0.server = failure.server.number
@@ -35,6 +36,8 @@ extension WireAwaitedStart {
         let failures = try failures.converted { (wire) throws(WireError) in
             FailedStart(server: try WireField.server(wire.server, "awaited_start.server"), cause: try wire.cause.model())
         }
-        return AwaitedStart(sharedRoots: sharedRoots, failures: failures)
+        var awaited = AwaitedStart(sharedRoots: sharedRoots, failures: failures)
+        awaited.isFailover = isFailover
+        return awaited
     }
 }

@@ -45,6 +45,7 @@ extension WireCommand {
                     $0.session = session.number
                     $0.isReachable = isReachable
                 })
+        case .lease(let server, let session, let report): .leaseReported(WireLeaseReported(server, session, report))
         case .rotateAuthority: .rotateAuthority(true)
         case .alerts(let command): .alerts(WireAlertCommand(command))
         case .setCertificate(let web): .setCertificate(.with { if let web { $0.certificate = WireWebCertificate(web) } })
@@ -122,6 +123,7 @@ extension WireCommand {
             return .reachability(
                 server: try WireField.server(wire.server, "reachability.server"), session: SessionNumber(wire.session),
                 isReachable: wire.isReachable)
+        case .leaseReported(let wire): return try wire.model()
         case .createToken(let wire):
             return .createToken(
                 JoinToken(
@@ -230,6 +232,7 @@ extension WireCreateMachine {
         if let found = definition.hostSettings { hostSettings = WireHostSettings(found) }
         volumes = definition.volumes.map { WireCreateVolume($0) }
         startsWhenReady = definition.startsWhenReady
+        if definition.protection != .auto { protection = definition.protection.rawValue }
     }
 
     func model() throws(WireError) -> MachineDefinition {
@@ -240,7 +243,8 @@ extension WireCreateMachine {
             configuredName: hasConfiguredName ? configuredName : nil,
             autostart: hasAutostart ? try autostart.model() : AutostartSettings(), group: hasGroup ? try WireField.group(group) : nil,
             hostSettings: hasHostSettings ? try hostSettings.model() : nil,
-            volumes: try volumes.converted { (wire) throws(WireError) in try wire.model() }, startsWhenReady: startsWhenReady)
+            volumes: try volumes.converted { (wire) throws(WireError) in try wire.model() }, startsWhenReady: startsWhenReady,
+            protection: hasProtection ? try WireField.choice(protection, "machine.protection") : .auto)
     }
 }
 
@@ -254,6 +258,7 @@ extension WireChangeMachine {
         addedRules = change.addedRules.map { WireField.text($0) }
         removedRules = change.removedRules.map { WireField.text($0) }
         isForced = change.isForced
+        if let wish = change.protection { protection = wish.rawValue }
         if let isOn = change.autostart.isOn { autostart = isOn }
         if let order = change.autostart.order { startOrder = Int64(order) }
         if let delay = change.autostart.delay { startDelaySeconds = delay.components.seconds }
@@ -271,7 +276,8 @@ extension WireChangeMachine {
             autostart: AutostartChange(
                 isOn: hasAutostart ? autostart : nil, order: hasStartOrder ? try WireField.amount(startOrder, "change.start_order") : nil,
                 delay: hasStartDelaySeconds ? .seconds(try WireField.amount(startDelaySeconds, "change.start_delay_seconds")) : nil),
-            configuration: hasConfiguration ? try configuration.model() : nil)
+            configuration: hasConfiguration ? try configuration.model() : nil,
+            protection: hasProtection ? try WireField.choice(protection, "change.protection") as ProtectionWish : nil)
     }
 }
 

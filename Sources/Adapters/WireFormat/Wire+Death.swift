@@ -5,16 +5,17 @@ extension WireDeath {
     init(_ death: DeathDeclaration) {
         self.init()
         boot = WireUuid(death.boot)
-        ended = death.ended.map { placement in
-            .with {
-                $0.machine = placement.machine.number
-                $0.epoch = placement.epoch.number
-            }
-        }
+        ended = death.ended.map { WireEndedPlacement($0) }
     }
 
-    var model: DeathDeclaration {
-        DeathDeclaration(
-            boot: boot.model, ended: ended.map { EndedPlacement(machine: VirtualMachineID($0.machine), epoch: PlacementEpoch($0.epoch)) })
+    var model: DeathDeclaration { DeathDeclaration(boot: boot.model, ended: ended.map(\.model)) }
+}
+
+extension WireEndedPlacement {
+    init(_ placement: EndedPlacement) {
+        self.init()
+        (machine, epoch) = (placement.machine.number, placement.epoch.number)
     }
+
+    var model: EndedPlacement { EndedPlacement(machine: VirtualMachineID(machine), epoch: PlacementEpoch(epoch)) }
 }

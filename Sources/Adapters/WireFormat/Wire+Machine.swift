@@ -11,6 +11,7 @@ extension WireMachineState {
             $0.configuration = machine.configuration
             $0.requirements = WireRequirements(machine.requirements)
             if let other = machine.configuredName { $0.configuredName = other }
+            if machine.protection != .auto { $0.protection = machine.protection.rawValue }
             if machine.autostart != AutostartSettings() { $0.autostart = WireAutostart(machine.autostart) }
         }
         preferredServers = machine.preferredServers.map(\.number)
@@ -90,6 +91,12 @@ extension WireMachinePlacement {
         epoch = placement.epoch.number
         session = placement.session.number
         isConfirmed = placement.isConfirmed
+        isFrozen = placement.isFrozen
+        switch placement.protection {
+        case .off: break
+        case .wanted(let since): protectionWantedSince = since.number
+        case .on: isProtected = true
+        }
         switch placement.domain {
         case .notStarted(.boot): boot = true
         case .notStarted(.restart): restart = true
@@ -116,6 +123,12 @@ extension WireMachinePlacement {
             server: try WireField.server(server, "placement.server"), epoch: PlacementEpoch(epoch), session: SessionNumber(session),
             domain: try domainModel(), order: hasOrder ? try order.model() : nil)
         placement.isConfirmed = isConfirmed
+        placement.isFrozen = isFrozen
+        switch protection {
+        case .protectionWantedSince(let index)?: placement.protection = .wanted(since: LogIndex(index))
+        case .isProtected?: placement.protection = .on
+        case nil: break
+        }
         if hasFormerSize {
             placement.formerSize = MachineSize(
                 memory: Mebibytes(try WireField.amount(formerSize.mebibytes, "placement.former_size")),

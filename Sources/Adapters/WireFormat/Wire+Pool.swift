@@ -60,6 +60,7 @@ extension WireChangeSettings {
         allowedDiskPaths = change.allowedDiskPaths
         disallowedDiskPaths = change.disallowedDiskPaths
         correctsTime = change.correctsTime
+        if let wanted = change.availability { availability = WireAvailabilityChange(wanted) }
         if let chosen = change.voters { voters = .with { $0.servers = chosen.map { WireField.text($0) } } }
     }
 
@@ -69,7 +70,8 @@ extension WireChangeSettings {
             voterLimit: hasVoterLimit ? try WireField.amount(voterLimit, "settings.voter_limit") : nil,
             voterReplacement: hasVoterReplacementNanoseconds ? .nanoseconds(voterReplacementNanoseconds) : nil,
             allowedDiskPaths: allowedDiskPaths, disallowedDiskPaths: disallowedDiskPaths,
-            correctsTime: correctsTime, voters: hasVoters ? try voters.servers.converted(WireField.member) : nil)
+            correctsTime: correctsTime, voters: hasVoters ? try voters.servers.converted(WireField.member) : nil,
+            availability: hasAvailability ? try availability.model() : nil)
         change.capacity = try capacity.model()
         return change
     }

@@ -74,6 +74,7 @@ extension WireMemberRequest {
         switch request {
         case .maintenance(let isOn): maintenance = isOn
         case .declareDead(let session): declareDead = session.number
+        case .fence(let session): fence = session.number
         case .rename(let name): rename = name.text
         case .remove: remove = true
         }
@@ -83,6 +84,7 @@ extension WireMemberRequest {
         switch request {
         case .maintenance(let isOn): return .maintenance(isOn: isOn)
         case .declareDead(let session): return .declareDead(SessionNumber(session))
+        case .fence(let session): return .fence(SessionNumber(session))
         case .rename(let name): return .rename(try WireField.serverName(name, "server.rename"))
         case .remove: return .remove
         case nil: throw .unknown("server.request")

@@ -23,6 +23,7 @@ extension WirePoolStateSnapshot {
             settingsChangedAt = parts.settings.changedAt.number
             allowedDiskPaths = parts.settings.allowedDiskPaths
         }
+        if parts.settings.availability != AvailabilitySettings() { availability = WireAvailability(parts.settings.availability) }
         poolTimeMilliseconds = parts.poolTime.milliseconds
         appliedIndex = parts.appliedIndex.number
         nextServer = parts.nextServer
@@ -63,6 +64,7 @@ extension WirePoolStateSnapshot {
         if hasVoterReplacementNanoseconds { parts.settings.voterReplacement = .nanoseconds(voterReplacementNanoseconds) }
         parts.settings.changedAt = LogIndex(settingsChangedAt)
         parts.settings.allowedDiskPaths = allowedDiskPaths
+        if hasAvailability { parts.settings.availability = try availability.model() }
         parts.poolTime = PoolTime(milliseconds: poolTimeMilliseconds)
         parts.appliedIndex = LogIndex(appliedIndex)
         parts.nextServer = nextServer
@@ -106,6 +108,7 @@ extension WireServerState {
         isSessionOpen = state.isSessionOpen
         if let known = state.blockedReason { blockedReason = WireMessage(known) }
         if let known = state.death { death = WireDeath(known) }
+        if state.lease != ServerLease() { lease = WireServerLease(state.lease) }
         if let known = state.boot { boot = WireUuid(known) }
         if let known = state.run { run = WireUuid(known) }
         formatVersion = Int64(state.formatVersion)
@@ -125,6 +128,7 @@ extension WireServerState {
         state.isSessionOpen = isSessionOpen
         if hasBlockedReason { state.blockedReason = try blockedReason.model() }
         if hasDeath { state.death = death.model }
+        if hasLease { state.lease = try lease.model() }
         if hasBoot { state.boot = boot.model }
         if hasRun { state.run = run.model }
         state.formatVersion = try WireField.amount(formatVersion, "server.format_version")

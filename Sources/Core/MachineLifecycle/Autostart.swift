@@ -3,11 +3,11 @@ import PoolModel
 // Automatic starts: the pool starts a machine again by itself after its server was off.
 extension VirtualMachine {
     /// Whether the placed machine should run again after its server was off. It ran or was being started, and nobody has asked for
-    /// anything else.
+    /// anything else. A protected machine runs again even if its automatic start is off.
     ///
     /// A paused machine stays off: somebody paused it on purpose, and its memory is lost.
     var shouldRunAgain: Bool {
-        guard autostart.isOn, let placement else { return false }
+        guard let placement, autostart.isOn || placement.protection != .off else { return false }
         switch placement.order?.action {
         case .stop, .pause, .suspend: return false
         case .reboot: return true
@@ -15,7 +15,7 @@ extension VirtualMachine {
         }
         switch placement.domain {
         case .notStarted, .running, .halted: return true
-        case .paused: if case .unpause? = placement.order?.action { return true } else { return false }
+        case .paused: return placement.isFrozen || placement.order?.action == .unpause
         case .ended(let end): return !end.isTooSoon && requirements.endActions.action(for: end.reason)?.isRestart == true
         }
     }

@@ -110,6 +110,8 @@ package struct MachineStep: Sendable {
         var placement = MachinePlacement(
             server: server.id, epoch: machine.epoch, session: server.session, domain: .notStarted(origin), order: order)
         placement.isConfirmed = server.isHeard
+        // A restart on the same server keeps the protection.
+        placement.protection = machine.placement?.protection ?? .off
         machine.phase = .placed(placement)
     }
 

@@ -5,7 +5,11 @@ extension VirtualMachine {
     package func serverLost(_ servers: ServerDirectory) -> MachineStep {
         var step = taskInterrupted(servers)
         step.machine.placement?.isConfirmed = false
-        step.explain(.machineServerLost(server: step.server.name, remedy: step.server.remedyOfSilence))
+        let server = step.server
+        let isRestarted = placement?.protection == .on && server.hasMaster && !server.mustJoinAgain
+        step.explain(
+            isRestarted
+                ? .protectedServerLost(server: server.name) : .machineServerLost(server: server.name, remedy: server.remedyOfSilence))
         return step
     }
 
@@ -47,6 +51,13 @@ extension VirtualMachine {
         if shouldRunAgain { step.machine.awaitedStart = AwaitedStart(sharedRoots: sharedRoots) }
         let loss: Message = placement.savedState == nil ? .empty : .savedStateLostInResume
         step.endPlacement(.off(.stopped), task: placement.stopState, cause: .sequence([cause, loss]))
+        return step
+    }
+
+    /// Like `serverWasOff`, for a protected machine whose server has given it up. The machine starts elsewhere at once.
+    package func failedOver(_ event: Message, sharedRoots: [String], _ servers: ServerDirectory) -> MachineStep {
+        var step = serverWasOff(event, sharedRoots: sharedRoots, servers)
+        step.machine.awaitedStart?.isFailover = true
         return step
     }
 

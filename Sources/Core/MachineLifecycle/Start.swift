@@ -33,6 +33,8 @@ extension VirtualMachine {
         // A late report does not undo the end of the guest.
         if former.end == nil {
             step.machine.placement?.domain = isPaused ? .paused : .running
+            let isPauseWanted = former.order?.action == .pause || former.domain == .paused && !former.isFrozen
+            step.machine.placement?.isFrozen = isPaused && !isPauseWanted && former.protection != .off
             step.finishOrder(isPaused: isPaused, from: former.domain)
         }
         guard server.isHeard else { return step }

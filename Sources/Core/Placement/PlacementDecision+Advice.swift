@@ -118,6 +118,7 @@ extension PlacementRefusal {
             return .restartInsteadOfMigration(vm: machine)
         case .storageNotShared:
             return .shareDisksFirst(vm: machine)
+        case .cannotProtect: return .checkServerFirst(server: server)
         case .withoutRole:
             return .addServerWithRole
         case .notPreferred, .leftOut, .runsThere, .seenOutside, .diskElsewhere, .diskServerUnknown, .diskInUse, .volumeIncomplete,

@@ -81,6 +81,7 @@ package enum PlacementRefusalType: String, Hashable, Sendable, CaseIterable {
     case domainTypeNotSupported = "domain-type-not-supported"
     case storageNotSeen = "storage-not-seen"
     case bridgeMissing = "bridge-missing"
+    case cannotProtect = "cannot-protect"
     case keptTogether = "kept-together"
     case keptApart = "kept-apart"
     case notEnoughMemory = "not-enough-memory"
@@ -126,6 +127,8 @@ package enum PlacementRefusal: Hashable, Sendable {
     /// The server has not mounted the network storage on which the machine ran.
     case storageNotMounted(root: String)
     case bridgeMissing(String)
+    /// The machine must be protected, and the server has no working lease holder.
+    case cannotProtect
     /// The machine would break a hard rule.
     case brokenRule(RuleConflict)
     case notEnoughMemory(needed: Mebibytes, free: Mebibytes)
@@ -156,6 +159,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .domainTypeNotSupported: .domainTypeNotSupported
         case .storageNotSeen, .storageNotMounted, .repositoryNotSeen: .storageNotSeen
         case .bridgeMissing: .bridgeMissing
+        case .cannotProtect: .cannotProtect
         case .brokenRule(let conflict): conflict.kind == .affinity ? .keptTogether : .keptApart
         case .notEnoughMemory: .notEnoughMemory
         case .notEnoughProcessors: .notEnoughProcessors
@@ -203,6 +207,7 @@ package enum PlacementRefusal: Hashable, Sendable {
         case .storageNotSeen(let path): .diskOutsideStorage(path: path)
         case .storageNotMounted(let root): .lacksMount(path: root)
         case .bridgeMissing(let bridge): .lacksBridge(bridge: bridge)
+        case .cannotProtect: .cannotProtect
         case .brokenRule(let conflict): conflict.refusal
         case .notEnoughMemory(let needed, let free): .lacksMemory(free: free, needed: needed)
         case .notEnoughProcessors(let needed, let free): .lacksProcessors(free: free, needed: needed)

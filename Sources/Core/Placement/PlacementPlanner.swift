@@ -55,6 +55,7 @@ package enum PlacementPlanner {
         if let refusal = question.move?.refusal(of: candidate.server, facts, question) { return .refused(refusal) }
         if let refusal = refusalOfDisks(on: candidate.server, at: place, facts, question) { return .refused(refusal) }
         if let refusal = refusalOfFacts(facts, question.requirements, question.disks) { return .refused(refusal) }
+        if candidate.lacksProtection { return .refused(.cannotProtect) }
         if let conflict = conflicts(on: candidate, question, .hard).first { return .refused(.brokenRule(conflict)) }
         return room(on: candidate, facts, question)
     }

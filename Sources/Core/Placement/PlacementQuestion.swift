@@ -9,6 +9,8 @@ package struct PlacementCandidate: Hashable, Sendable {
     /// Nil until the server has reported them.
     package let facts: ServerFacts?
     package let reservations: ServerReservations
+    /// Whether the machine must be protected, and this server cannot do that.
+    package var lacksProtection = false
 
     package init(
         server: ServerID, name: ServerName, availability: ServerAvailability, roles: ServerRoles, facts: ServerFacts?,

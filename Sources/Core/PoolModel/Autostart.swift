@@ -39,6 +39,8 @@ package struct AwaitedStart: Hashable, Sendable {
     package let sharedRoots: [String]
     /// The failed attempts, oldest first.
     package var failures: [FailedStart] = []
+    /// Whether the machine's server was fenced. The start then waits for no missing server, and for no machine that cannot start.
+    package var isFailover = false
 
     /// The order of machines that have never run. They wait for no other machine and for no missing server, and hold up nobody.
     package static let orderOfNew = -1

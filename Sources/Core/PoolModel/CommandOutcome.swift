@@ -121,6 +121,8 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
     case serverAlive = "server-alive"
     /// The server was declared dead in its present boot.
     case serverDeclaredDead = "server-declared-dead"
+    /// A condition of high availability is not met.
+    case protectionUnavailable = "protection-unavailable"
 
     /// The kind of the refusal, for the query port.
     package var kind: PoolRefusalKind {
@@ -139,7 +141,7 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
             .taskNotCancellable, .lastAdministrator, .accountNameTaken, .accountExpired, .accountTokenTaken, .groupNameTaken, .groupInUse,
             .quotaExceeded, .formatNotRaised, .ruleNameTaken, .ruleContradicts, .ruleMembership, .machineSeenOutside,
             .serverHardwareChanged, .serverAlive, .serverDeclaredDead, .repositoryNameTaken, .repositoryInUse, .volumeNameTaken,
-            .volumeInUse, .volumeStateForbids, .storageFull, .templateNameTaken:
+            .volumeInUse, .volumeStateForbids, .protectionUnavailable, .storageFull, .templateNameTaken:
             .conflict
         }
     }

@@ -29,6 +29,9 @@ package struct MachinePlacement: Hashable, Sendable {
     package var order: PendingOperation?
     /// The size before a resize that the server has not confirmed. The larger of both sizes stays reserved, whatever the order is.
     package var formerSize: MachineSize?
+    package var protection = PlacementProtection.off
+    /// Whether the domain is paused under a lease although nobody has asked for that. Its holder has probably frozen it.
+    package var isFrozen = false
 
     package init(server: ServerID, epoch: PlacementEpoch, session: SessionNumber, domain: DomainPhase, order: PendingOperation? = nil) {
         self.server = server

@@ -131,10 +131,14 @@ extension ConsoleKind: MessageArgument {}
 extension DeviceChangeKind: MessageArgument {}
 extension DomainOperationKind: MessageArgument {}
 extension DomainType: MessageArgument {}
+extension FenceCause: MessageArgument {}
+extension HolderState: MessageArgument {}
+extension LeaseRenewal: MessageArgument {}
 extension MachineStatus: MessageArgument {}
 extension PoolObjectKind: MessageArgument {}
 extension PoolTaskKind: MessageArgument {}
 extension PoolTaskState: MessageArgument {}
+extension ProtectionWish: MessageArgument {}
 extension RepositoryKind: MessageArgument {}
 extension RuleKind: MessageArgument {}
 extension RuleStrength: MessageArgument {}

@@ -26,6 +26,7 @@ package struct PoolSettings: Hashable, Sendable {
     /// Devices and folders whose files accounts without the role administrator may use as disks. Absolute paths in their shortest spelling,
     /// sorted.
     package var allowedDiskPaths: [String] = []
+    package var availability = AvailabilitySettings()
     /// The index of the last change. Zero before the first change.
     package var changedAt = LogIndex.zero
 

@@ -55,6 +55,8 @@ package indirect enum PoolCommand: Hashable, Sendable {
     case unmanagedDomains(server: ServerID, session: SessionNumber, [UnmanagedDomain])
     /// Reports whether the master can reach a server in its current session. Void if the session is not current.
     case reachability(server: ServerID, session: SessionNumber, isReachable: Bool)
+    /// A report about the lease of a server. Void if the session is not current.
+    case lease(server: ServerID, session: SessionNumber, LeaseReport)
 
     // MARK: A server's reports about virtual machines, in its current session
 

@@ -176,6 +176,7 @@ package struct MachineDefinition: Hashable, Sendable {
     /// this name.
     package let configuredName: String?
     package let autostart: AutostartSettings
+    package let protection: ProtectionWish
     /// The group that shares the machine. Nil chooses the creator's only group.
     package let group: GroupReference?
     /// The settings in the configuration that can reach the server itself, as words for people. Only an administrator may choose them. Nil
@@ -189,7 +190,8 @@ package struct MachineDefinition: Hashable, Sendable {
     package init(
         name: VirtualMachineName, uuid: UniqueIdentifier, configuration: String, requirements: MachineRequirements,
         preferredServers: [MemberReference], configuredName: String? = nil, autostart: AutostartSettings = AutostartSettings(),
-        group: GroupReference? = nil, hostSettings: [HostSetting]? = nil, volumes: [VolumeDefinition] = [], startsWhenReady: Bool = false
+        group: GroupReference? = nil, hostSettings: [HostSetting]? = nil, volumes: [VolumeDefinition] = [], startsWhenReady: Bool = false,
+        protection: ProtectionWish = .auto
     ) {
         self.name = name
         self.uuid = uuid
@@ -202,6 +204,7 @@ package struct MachineDefinition: Hashable, Sendable {
         self.hostSettings = hostSettings
         self.volumes = volumes
         self.startsWhenReady = startsWhenReady
+        self.protection = protection
     }
 }
 
@@ -219,11 +222,12 @@ package struct MachineChange: Hashable, Sendable {
     package let isForced: Bool
     package let autostart: AutostartChange
     package let configuration: ConfigurationChange?
+    package let protection: ProtectionWish?
 
     package init(
         name: VirtualMachineName? = nil, memory: Mebibytes? = nil, virtualCPUs: Int? = nil, preferredServers: [MemberReference]? = nil,
         addedRules: [RuleReference] = [], removedRules: [RuleReference] = [], isForced: Bool = false,
-        autostart: AutostartChange = AutostartChange(), configuration: ConfigurationChange? = nil
+        autostart: AutostartChange = AutostartChange(), configuration: ConfigurationChange? = nil, protection: ProtectionWish? = nil
     ) {
         self.name = name
         self.memory = memory
@@ -232,6 +236,7 @@ package struct MachineChange: Hashable, Sendable {
         self.addedRules = addedRules
         self.removedRules = removedRules
         self.isForced = isForced
+        self.protection = protection
         self.autostart = autostart
         self.configuration = configuration
     }
@@ -277,11 +282,12 @@ package struct PoolSettingsChange: Hashable, Sendable {
     package let correctsTime: Bool
     /// The servers that vote: 1, 3, 5 or 7. With an empty list, the pool chooses them.
     package let voters: [MemberReference]?
+    package let availability: AvailabilityChange?
 
     package init(
         overcommitRatio: Int? = nil, voterLimit: Int? = nil, voterReplacement: Duration? = nil,
         allowedDiskPaths: [String] = [], disallowedDiskPaths: [String] = [], correctsTime: Bool = false,
-        voters: [MemberReference]? = nil
+        voters: [MemberReference]? = nil, availability: AvailabilityChange? = nil
     ) {
         self.overcommitRatio = overcommitRatio
         self.voterLimit = voterLimit
@@ -290,5 +296,6 @@ package struct PoolSettingsChange: Hashable, Sendable {
         self.disallowedDiskPaths = disallowedDiskPaths
         self.correctsTime = correctsTime
         self.voters = voters
+        self.availability = availability
     }
 }

@@ -112,6 +112,12 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case serverReachable = "server-reachable"
     /// An operator declared the server dead.
     case serverDeclaredDead = "server-declared-dead"
+    /// The server must give up its protected machines.
+    case serverFenceOrdered = "server-fence-ordered"
+    /// The protected machines of the server may start elsewhere.
+    case serverFenced = "server-fenced"
+    /// The server's lease holder has changed, or the ways in which it renews its lease.
+    case serverLease = "server-lease"
     /// The server has reported the mainboard to which it is bound from now on.
     case serverHardwareBound = "server-hardware-bound"
     case sessionOpened = "session-opened"
@@ -123,6 +129,8 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case machineCreated = "vm-created"
     case machineChanged = "vm-changed"
     case machineDeleted = "vm-deleted"
+    /// A running machine has lost its protection.
+    case machineUnprotected = "vm-unprotected"
     case machineLocked = "vm-locked"
     case machineUnlocked = "vm-unlocked"
     /// The machine has another owner or another group.

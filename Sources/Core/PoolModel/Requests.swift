@@ -58,6 +58,8 @@ package enum MemberRequest: Hashable, Sendable {
     /// operator knows it. The request is refused if the server has opened another session since, or if it still reports to the pool.
     /// A master that hears the server's agent replaces the session with `none`, which is always refused.
     case declareDead(SessionNumber)
+    /// Orders the server to give up its protected machines. They start elsewhere after FENCED. Refused unless the session is current.
+    case fence(SessionNumber)
     /// Gives the server another name. Refused if another server of the pool has that name.
     case rename(ServerName)
     /// Takes the server out of the pool for good. Refused while virtual machines are placed there.
@@ -106,6 +108,10 @@ extension PoolCommand {
     /// The oldest data format that has this command. The switch has no default, so that the compiler asks about each new command.
     package var minimumFormat: Int {
         switch self {
+        case .lease, .server(_, .fence): 3
+        case .changeSettings(let change) where change.availability != nil: 3
+        case .createMachine(let definition) where definition.protection != .auto: 3
+        case .machine(_, .change(let change)) where change.protection != nil: 3
         case .changeSettings(let change) where change.capacity != CapacityChange(): 3
         case .join(let request) where request.server.roles.isEmpty: 3
         case .createPool, .raiseFormat, .recoverPool, .changeSettings, .cancelTask, .createMachine, .createRule, .createAccount,

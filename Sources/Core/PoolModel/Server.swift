@@ -20,6 +20,7 @@ package struct Server: Hashable, Sendable {
     package var run: UniqueIdentifier?
     /// Set if an operator declared the server dead, until it opens a session in another boot. A removed server keeps it.
     package var death: DeathDeclaration?
+    package var lease = ServerLease()
     package var formatVersion = 1
     package var agentVersion = ""
     package var isReachable = true

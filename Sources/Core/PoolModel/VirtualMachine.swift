@@ -16,6 +16,7 @@ package struct VirtualMachine: Hashable, Sendable {
     /// an operator has named since. Nil before the first start.
     package var lastServer: ServerID?
     package var autostart: AutostartSettings
+    package var protection: ProtectionWish
     /// Whether an operator has locked the machine. It can then be started and migrated, but not stopped, changed or deleted.
     package var isLocked = false
     /// The account that created the machine, or that it was given to. Nil if root created it, or if the account was revoked.
@@ -45,6 +46,7 @@ package struct VirtualMachine: Hashable, Sendable {
         configuredName = definition.configuredName
         requirements = definition.requirements
         autostart = definition.autostart
+        protection = definition.protection
         self.preferredServers = preferredServers
     }
 
@@ -65,6 +67,9 @@ extension VirtualMachine {
             phase = .placed(newValue)
         }
     }
+
+    /// Whether FENCED of its server would free the machine.
+    package var isProtected: Bool { placement?.protection == .on }
 
     /// Whether the machine is off, and the pool starts it by itself as soon as a server can take it.
     package var waitsForStart: Bool { placement == nil && awaitedStart?.isGivenUp == false }

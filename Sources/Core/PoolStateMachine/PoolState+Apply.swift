@@ -31,7 +31,10 @@ extension PoolState {
         do {
             try Authorisation.check(entry, in: self)
             try checkExpectation(entry)
-            return .done(try dispatch(entry.command))
+            let keeper = ProtectionKeeper(before: entry.command, self)
+            let result = try dispatch(entry.command)
+            keeper?.follow(&self)
+            return .done(result)
         } catch {
             return .refused(error.refusal)
         }
@@ -54,6 +57,7 @@ extension PoolState {
 
         case .server(let server, .maintenance(let isOn)): try changeMaintenance(try serverTable.number(of: server), isOn)
         case .server(let server, .declareDead(let session)): try declareDead(try serverTable.number(of: server), session)
+        case .server(let server, .fence(let session)): try LeaseCommands.requestFence(of: server, session, &self)
         case .server(let server, .rename(let name)): try rename(try serverTable.number(of: server), to: name)
         case .server(let server, .remove): try remove(try serverTable.number(of: server))
         case .hello(let hello): try openSession(hello)
@@ -62,6 +66,7 @@ extension PoolState {
         case .serverFacts(let server, let session, let facts): try changeFacts(server, session, facts)
         case .unmanagedDomains(let server, let session, let domains): try changeUnmanagedDomains(server, session, domains)
         case .reachability(let server, let session, let isReachable): try changeReachability(server, session, isReachable)
+        case .lease(let server, let session, let report): try LeaseCommands.take(report, of: server, session, &self)
         case .createToken(let token): try joinTokens.createToken(token, &context)
         case .revokeToken(let token): try joinTokens.revokeToken(token, &context)
         case .join(let request): try join(request)

@@ -136,6 +136,16 @@ extension PoolState {
 
     package func suspensionTarget(of machine: VirtualMachine) -> SavedState? { placer.suspensionTarget(of: machine) }
 
+    // MARK: Protection
+
+    package var protection: ProtectionReview { ProtectionReview(self) }
+    package var leaseTerms: LeaseTerms? { protection.terms }
+
+    package func protectedMachines(on server: ServerID) -> [VirtualMachineID] { protection.machines(on: server) }
+    package func holderReport(of server: ServerID, _ report: HolderReport) -> PoolCommand? { protection.command(for: report, of: server) }
+    package func canProtect(on server: ServerID) -> Bool { servers[server].map { protection.obstacle(on: $0) == nil } ?? false }
+    package func wouldProtect(_ machine: VirtualMachine) -> Bool { protection.wouldProtect(machine) }
+
     // MARK: Rules
 
     package var rules: [RuleID: Rule] { ruleTable.rules }

@@ -30,6 +30,7 @@ extension PoolState {
         let server = try serverTable.server(id, in: session)
         machines.endMigrations(with: server, event: .abortedMigration, wasBooted: false, serverTable, &context)
         serverTable.release(server, &context)
+        LeaseCommands.release(server, &self)
         machines.commit(on: id, &context) { [directory] in $0.taskInterrupted(directory) }
         storage.moveJobs(from: id, surroundings, &context)
         return .none

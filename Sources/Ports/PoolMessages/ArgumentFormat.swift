@@ -38,6 +38,15 @@ enum ArgumentFormat: Sendable {
         "wait": .function { Int64($0).map(wait) ?? $0 },
         "state": .vocabulary(["Paused": "paused", "Suspended": "suspended", "PoweredOff": "powered off"]),
         "placement": .vocabulary(["start": "take", "migrate": "receive"]),
+        "fence": .vocabulary([
+            "lease-ended": "its lease has ended", "requested": "an operator has asked for it",
+            "network-lost": "it has lost the management network and the network of its guests",
+            "storage-lost": "it has lost a repository that other servers see", "shut-down": "it is shutting down",
+        ]),
+        "renewal": .vocabulary([
+            "both": "renews its lease through the master and on the storage", "master": "renews its lease only through the master",
+            "storage": "renews its lease only on the storage", "none": "does not renew its lease",
+        ]),
         "console": .vocabulary(["text": "text console", "log": "console log"]),
         "noun": .vocabulary([
             "change-device": "device change", "change-devices": "device change", "migrate": "migration", "vm": "virtual machine",

@@ -7,7 +7,7 @@ package enum Catalogue {
         uniqueKeysWithValues: [
             CapacityWords.all,
             AccountWords.all, AgentWords.all, AlertWords.all, MachineWords.all, MigrationWords.all, PlacementWords.all, PoolWords.all,
-            RuleWords.all,
+            ProtectionWords.all, RuleWords.all,
             ServerWords.all, StorageWords.all,
         ].joined().map { ($0.key.code, $0.value) })
 

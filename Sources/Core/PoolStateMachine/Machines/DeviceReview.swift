@@ -24,6 +24,7 @@ struct DeviceReview {
         var changed = machine
         (changed.configuration, changed.requirements) = (wanted.configuration, wanted.applied(to: machine.requirements))
         let approval = try MachineReview(state).approve(changed, replacing: machine, hostSettings: wanted.hostSettings)
+        try state.protection.check(changed, replacing: machine)
         let change = wanted.completed(by: approval)
         guard machine.placement != nil else {
             return (machine.changeDeviceWhileOff(change, state.directory), approval.lastAddress)

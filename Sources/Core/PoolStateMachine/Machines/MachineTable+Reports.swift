@@ -168,7 +168,7 @@ extension MachineTable {
     /// The storage roots that hold disks of the machine and are shared, sorted.
     ///
     /// - Parameter facts: the facts of the server where the machine runs.
-    private static func sharedRoots(of machine: VirtualMachine, _ facts: ServerFacts?) -> [String] {
+    static func sharedRoots(of machine: VirtualMachine, _ facts: ServerFacts?) -> [String] {
         guard let facts else { return [] }
         let roots = machine.requirements.diskPaths.compactMap { PlacementPlanner.root(of: $0, facts) }
         return Set(roots.filter(\.isShared).map(\.path)).sorted()

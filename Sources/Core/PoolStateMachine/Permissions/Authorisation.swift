@@ -74,6 +74,9 @@ enum Authorisation {
             guard !known.isRemoved else { return false }
             switch entry.command {
             case .raiseFormat, .replaceAuthority, .recoverPool: return true
+            case .lease(_, _, .renewal), .lease(_, _, .ordered), .lease(_, _, .fenced): return true
+            // Machines leave a server that has lost their repository.
+            case .machine(.numbered, .migrate): return state.leaseTerms != nil
             // The master starts only machines that wait for that. An operator may have stopped the machine meanwhile.
             case .machine(.numbered(let machine), .start): return state.machines[machine]?.waitsForStart ?? false
             default: return false
@@ -97,7 +100,7 @@ enum Authorisation {
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
             .administer
         case .createPool, .recoverPool, .raiseFormat, .replaceAuthority, .hello, .released, .sessionBlocked, .serverFacts,
-            .unmanagedDomains,
+            .unmanagedDomains, .lease,
             .reachability, .join, .observed, .savedStateRemoved, .migrationReported, .leftoverGone, .storageReported, .disksResolved:
             nil
         }
@@ -112,7 +115,7 @@ enum Authorisation {
         case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .unmanagedDomains(let named, _, _),
             .observed(_, let named, _, _, _),
             .savedStateRemoved(_, let named, _, _, _), .migrationReported(_, let named, _, _, _), .leftoverGone(_, let named, _, _),
-            .storageReported(_, let named, _, _, _), .disksResolved(_, let named, _):
+            .storageReported(_, let named, _, _, _), .disksResolved(_, let named, _), .lease(let named, _, .holder):
             return named == server
         default: return false
         }

@@ -53,9 +53,9 @@ extension MachinePlacer {
         if let earlier = state.awaitedStarts.keys.filter({ $0 >= 0 && $0 < order }).min() {
             return .waitingForTurn(order: earlier)
         }
-        let missing = state.activeServers.filter { $0.death == nil && !$0.isWitness && !state.directory[$0.id].isHeard }.map(\.name)
-            .sorted()
-        guard let first = missing.first, order > 0 else { return Message.startsInAMoment }
+        let missing = state.activeServers.filter { $0.death == nil && $0.lease.fence == nil && !$0.isWitness }
+            .filter { !state.directory[$0.id].isHeard }.map(\.name).sorted()
+        guard let first = missing.first, order > 0, !awaited.isFailover else { return Message.startsInAMoment }
         return .waitingForServers(count: missing.count, server: first)
     }
 

@@ -61,14 +61,17 @@ struct MachinePlacer {
         if let placed = state.machines[machine.id], placed.placement?.server == server.id || placed.migration?.target == server.id {
             reserved.remove(placed.reserved)
         }
-        return PlacementCandidate(
+        var candidate = PlacementCandidate(
             server: server.id, name: server.name, availability: availability(of: server), roles: server.roles, facts: server.facts,
             reservations: share?.limiting(reserved, on: server, for: machine.requirements.interfaces) ?? reserved)
+        candidate.lacksProtection =
+            machine.protection == .on && state.protection.obstacle(on: server) != nil && state.protection.isAvailable
+        return candidate
     }
 
     func availability(of server: Server) -> ServerAvailability {
         if server.death != nil { return .dead }
-        if server.mustJoinAgain { return .lost }
+        if server.mustJoinAgain || server.lease.fence != nil || server.lease.order != nil { return .lost }
         if server.session == .none { return .joining }
         if !server.isSessionOpen { return .stopped }
         if !server.isReachable { return .lost }

@@ -106,6 +106,7 @@ struct ServerTable: Sendable {
         change(id, at: context.index) {
             $0.death = DeathDeclaration(boot: boot, ended: machines.placements(on: id))
             ($0.isSessionOpen, $0.blockedReason) = (false, nil)
+            ($0.lease.order, $0.lease.renewal) = (nil, nil)
         }
         context.note(
             .server, server.name.text, .serverDeclaredDead, .serverWasDeclaredDead(server: server.name, count: machines.on(id).count))
@@ -133,6 +134,8 @@ struct ServerTable: Sendable {
         server.isSessionOpen = true
         server.blockedReason = nil
         server.death = nil
+        (server.lease.fence, server.lease.order, server.lease.renewal) = (nil, nil, nil)
+        if wasBooted { server.lease.holder = HolderReport() }
         server.boot = hello.boot
         server.run = hello.run
         let isBoundNow = server.hardware == nil && hello.hardware != nil
@@ -164,6 +167,18 @@ struct ServerTable: Sendable {
     mutating func block(_ server: Server, because cause: Message, _ context: inout ApplyContext) {
         change(server.id, at: context.index) { ($0.isSessionOpen, $0.blockedReason, $0.isReachable) = (false, cause, true) }
         context.note(.server, server.name.text, .sessionBlocked, .serverBlocked(server: server.name, cause: cause))
+    }
+
+    mutating func changeLease(of id: ServerID, at index: LogIndex, _ body: (inout ServerLease) -> Void) {
+        change(id, at: index) { body(&$0.lease) }
+    }
+
+    /// Closes the session, and uses up the next number. So only an agent that knows of the fence can open a session.
+    mutating func fence(_ id: ServerID, _ fence: ServerFence, at index: LogIndex) {
+        change(id, at: index) {
+            ($0.session, $0.isSessionOpen, $0.isReachable, $0.blockedReason) = (fence.session.next, false, false, nil)
+            ($0.lease.fence, $0.lease.order, $0.lease.renewal, $0.lease.holder) = (fence, nil, nil, HolderReport())
+        }
     }
 
     mutating func store(_ facts: ServerFacts, of id: ServerID, at index: LogIndex) { change(id, at: index) { $0.facts = facts } }

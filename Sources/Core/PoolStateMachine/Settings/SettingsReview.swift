@@ -14,6 +14,7 @@ struct SettingsReview {
         try check(change)
         var settings = state.settings
         if let references = change.voters { settings.voters = try voters(references) }
+        if let wanted = change.availability { settings.availability = try AvailabilityReview(state).approve(wanted) }
         settings.overcommitRatio = change.overcommitRatio ?? settings.overcommitRatio
         settings.capacity = settings.capacity.changed(by: change.capacity)
         settings.voterLimit = change.voterLimit ?? settings.voterLimit
@@ -99,7 +100,7 @@ struct SettingsReview {
 
     /// One message for each difference between the former settings and those of the state.
     func changes(since former: PoolSettings) -> [Message] {
-        var changes: [Message] = []
+        var changes = AvailabilityReview.changes(from: former.availability, to: state.settings.availability)
         if state.settings.voters != former.voters {
             let names = state.settings.voters.map { state.directory[$0].name }
             changes.append(state.settings.voters.isEmpty ? .votersChosenByPool : .votersChosen(servers: names))

@@ -54,6 +54,7 @@ package struct PoolView: Sendable {
         var shown = server
         shown.unmanagedDomains = server.unmanagedDomains.filter { machine($0.machine) != nil }
         shown.death = server.death.map { DeathDeclaration(boot: $0.boot, ended: []) }
+        shown.lease.fence = server.lease.fence.map { ServerFence(boot: $0.boot, session: $0.session, cause: $0.cause, ended: []) }
         if server.blockedReason != nil {
             shown.blockedReason = .blockedReasonHidden(server: server.name)
         }

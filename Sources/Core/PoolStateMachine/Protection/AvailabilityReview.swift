@@ -1,0 +1,90 @@
+import MachineLifecycle
+import PoolModel
+
+/// Checks and describes a change of the settings for high availability, and finds a place for the slots.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct AvailabilityReview {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    /// Returns the settings after the change.
+    func approve(_ change: AvailabilityChange) throws(Refused) -> AvailabilitySettings {
+        let former = state.settings.availability
+        var settings = former
+        settings.isOn = change.isOn ?? former.isOn
+        settings.leaseMilliseconds = change.leaseMilliseconds ?? former.leaseMilliseconds
+        guard LeaseProfile.range.contains(settings.leaseMilliseconds) else { throw Refused(.invalidValue, .leaseLengthOutOfRange) }
+        switch change.slots {
+        case .automatic?: (settings.slotChoice, settings.slots) = (.automatic, automaticPlace())
+        case .repository(let reference)?: (settings.slotChoice, settings.slots) = (.named, try place(in: reference))
+        case .device(let path)?: (settings.slotChoice, settings.slots) = (.named, try place(onDevice: StoragePath.normalized(path)))
+        case .withoutSlots?: (settings.slotChoice, settings.slots) = (.none, nil)
+        case nil: break
+        }
+        guard !Self.changes(from: former, to: settings).isEmpty else { return settings }
+        if settings.isOn { try requireConfirmingServers() }
+        settings.termsChangedAt = state.appliedIndex
+        return settings
+    }
+
+    /// Each server must confirm new terms. The machines of a silent server would lose their protection just when they need it.
+    private func requireConfirmingServers() throws(Refused) {
+        for server in state.activeServers where !state.protectedMachines(on: server.id).isEmpty {
+            guard !state.directory[server.id].isHeard || server.lease.order != nil else { continue }
+            throw Refused(.protectionUnavailable, .termsChangeMustWait(server: server.name, ordered: server.lease.order != nil))
+        }
+    }
+
+    /// One message for each difference that the servers must follow.
+    static func changes(from former: AvailabilitySettings, to present: AvailabilitySettings) -> [Message] {
+        var changes: [Message] = []
+        if present.isOn != former.isOn { changes.append(.availabilitySwitched(on: present.isOn)) }
+        if present.leaseMilliseconds != former.leaseMilliseconds {
+            changes.append(.leaseLengthChanged(former: former.leaseMilliseconds, milliseconds: present.leaseMilliseconds))
+        }
+        if present.slots != former.slots || (present.slotChoice == .none) != (former.slotChoice == .none) {
+            changes.append(.slotsChanged(path: present.slots?.path, wanted: present.slotChoice != .none))
+        }
+        return changes
+    }
+
+    // MARK: The place of the slots
+
+    /// The folder repository that the most servers see. More than half of the servers that run machines must see it, and at least two.
+    func automaticPlace() -> SlotPlace? {
+        let hosts = state.servers.values.filter { !$0.isRemoved && $0.roles.contains(.virtualMachine) }
+        guard hosts.contains(where: { $0.lease.holder.state != .missing }) else { return nil }
+        var best: (place: RepositoryPlace, servers: Int)?
+        for repository in state.repositories.values.sorted(by: { $0.id < $1.id }) where Self.mayHoldSlots(repository) {
+            let servers = hosts.count { $0.sees(repository.place.identity) }
+            if servers > best?.servers ?? max(1, hosts.count / 2) { best = (repository.place, servers) }
+        }
+        return best.map { .repository($0.place) }
+    }
+
+    private static func mayHoldSlots(_ repository: Repository) -> Bool { repository.place.kind == .folder && repository.job == nil }
+
+    private func place(in reference: RepositoryReference) throws(Refused) -> SlotPlace {
+        let repository = try state.storage.existing(reference)
+        guard Self.mayHoldSlots(repository), state.servers(seeing: repository).count >= 2 else {
+            throw Refused(.protectionUnavailable, .slotRepositoryNotShared(repository: repository.name))
+        }
+        return .repository(repository.place)
+    }
+
+    /// A server that wrote its beats to another disk than the one that the master reads would be fenced while its machines run.
+    private func place(onDevice path: String) throws(Refused) -> SlotPlace {
+        let roots = state.activeServers.flatMap { $0.facts?.storageRoots ?? [] }
+        let identities = roots.filter { $0.path == path }.compactMap(\.identity)
+        guard let identity = identities.first(where: { identity in identities.count { $0 == identity } >= 2 }) else {
+            throw Refused(.protectionUnavailable, .slotDeviceNotShared(path: path))
+        }
+        let paths = Set(roots.filter { $0.identity == identity }.map(\.path))
+        let user = paths.flatMap { state.machines.conflicting(with: MachineDisk($0)) }.min().flatMap { state.machines[$0] }
+        let isReleased = state.settings.allowedDiskPaths.contains { root in paths.contains { StoragePath.isAt($0, orBelow: root) } }
+        guard user == nil, !isReleased else { throw Refused(.protectionUnavailable, .slotDeviceInUse(path: path, vm: user?.name)) }
+        return .device(path: path, identity: identity)
+    }
+}

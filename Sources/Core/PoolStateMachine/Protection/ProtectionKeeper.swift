@@ -1,0 +1,134 @@
+import MachineLifecycle
+import PoolModel
+
+/// Keeps the place of the slots and the protection of placements in step with one command. It is made before the command is applied.
+///
+/// A fault never switches a confirmed protection off: storage and holders fail just when protection is needed. Only a decision does that.
+struct ProtectionKeeper {
+    private enum Subject {
+        /// With the placement and the disks from before the command.
+        case machine(VirtualMachineID, PlacementEpoch?, wasProtected: Bool, [MachineDisk])
+        /// With the storage that the server saw before the command.
+        case facts(ServerID, SeenStorage)
+        case holder(ServerID)
+        case pool
+    }
+
+    /// The part of a server's facts that decides which disks are shared.
+    private struct SeenStorage: Equatable {
+        let repositories: [UniqueIdentifier]
+        let roots: [StorageRoot]
+
+        init(_ facts: ServerFacts?) {
+            repositories = facts?.repositories.map(\.identity) ?? []
+            roots =
+                facts?.storageRoots.map { StorageRoot(path: $0.path, isShared: $0.isShared, capacity: .zero, identity: $0.identity) } ?? []
+        }
+    }
+
+    private let subject: Subject
+    private let terms: LeaseTerms?
+    private let wasAvailable: Bool
+
+    /// Nil if the command cannot change any protection.
+    init?(before command: PoolCommand, _ state: PoolState) {
+        guard state.formatVersion >= ProtectionReview.format, let subject = Self.subject(of: command, state) else { return nil }
+        (self.subject, terms, wasAvailable) = (subject, state.leaseTerms, state.protection.isAvailable)
+    }
+
+    private static func subject(of command: PoolCommand, _ state: PoolState) -> Subject? {
+        func machine(_ reference: MachineReference) -> Subject? {
+            guard state.leaseTerms != nil, let found = state.machine(reference) else { return nil }
+            return .machine(found.id, found.placement?.epoch, wasProtected: found.placement?.protection == .on, found.openDisks)
+        }
+        switch command {
+        case .machine(let reference, .start), .machine(let reference, .resume), .machine(let reference, .change),
+            .machine(let reference, .changeDevice):
+            return machine(reference)
+        case .observed(let id, _, _, _, _), .migrationReported(let id, _, _, _, _): return machine(.numbered(id))
+        case .hello(let hello): return .facts(hello.server, SeenStorage(state.servers[hello.server]?.facts))
+        case .serverFacts(let id, _, _): return .facts(id, SeenStorage(state.servers[id]?.facts))
+        case .lease(let id, _, .holder): return .holder(id)
+        case .changeSettings, .join, .recoverPool, .server(_, .remove), .server(_, .declareDead), .repository(_, .remove), .storageReported:
+            return .pool
+        default: return nil
+        }
+    }
+
+    /// Follows the command, after it has succeeded.
+    func follow(_ state: inout PoolState) {
+        if case .machine(let id, let epoch, let wasProtected, let disks) = subject {
+            return follow(id, formerEpoch: epoch, wasProtected: wasProtected, formerDisks: disks, &state)
+        }
+        keepSlots(&state)
+        let (hasNewTerms, isAvailable) = (state.leaseTerms != terms, state.protection.isAvailable)
+        var affected = hasNewTerms || isAvailable != wasAvailable ? state.servers.keys.sorted() : []
+        if affected.isEmpty, isAvailable {
+            if case .holder(let id) = subject { affected = [id] }
+            if case .facts(let id, let seen) = subject {
+                affected = seen == SeenStorage(state.servers[id]?.facts) ? [id] : state.servers.keys.sorted()
+            }
+        }
+        for server in affected {
+            if hasNewTerms, state.servers[server]?.lease.order != nil || state.servers[server]?.lease.renewal != nil {
+                state.serverTable.changeLease(of: server, at: state.appliedIndex) { ($0.order, $0.renewal) = (nil, nil) }
+            }
+            for var machine in state.machines(on: server).compactMap({ state.machines[$0] }) {
+                // The lease of the former terms says nothing about the new ones.
+                if hasNewTerms, machine.placement?.protection != .off { machine.placement?.protection = .wanted(since: state.appliedIndex) }
+                machine.placement?.protection = isAvailable ? Self.protection(of: machine, state) : .off
+                state.machines.store(machine, at: state.appliedIndex)
+            }
+        }
+    }
+
+    private func follow(
+        _ id: VirtualMachineID, formerEpoch: PlacementEpoch?, wasProtected: Bool, formerDisks: [MachineDisk], _ state: inout PoolState
+    ) {
+        guard wasAvailable, var machine = state.machines[id], let placement = machine.placement else { return }
+        let added = machine.openDisks.added(to: formerDisks).map(\.path)
+        let hasLocalDisk = !added.isEmpty && state.protection.unsharedDisk(of: machine) { !added.contains($0) } != nil
+        var protection = hasLocalDisk ? .off : Self.protection(of: machine, state)
+        // No domain of a new placement has run, and its server unpauses none without a lease. So the server need not confirm it.
+        if placement.epoch != formerEpoch, protection != .off, let terms,
+            let holder = state.servers[placement.server]?.lease.holder, holder.asOf >= terms.since
+        {
+            protection = .on
+        }
+        machine.placement?.protection = protection
+        state.machines.store(machine, at: state.appliedIndex)
+        guard wasProtected, protection == .off, machine.protection != .off else { return }
+        let reason = state.protection.obstacle(to: machine)
+        state.context.note(machine, .machineUnprotected, .protectionEnded(vm: machine.name, reason: reason))
+    }
+
+    /// - Precondition: the pool meets the conditions of protection.
+    private static func protection(of machine: VirtualMachine, _ state: PoolState) -> PlacementProtection {
+        guard machine.protection != .off, let placement = machine.placement, let server = state.servers[placement.server] else {
+            return .off
+        }
+        // Without a holder, a new domain would wait for a lease for ever.
+        if placement.protection == .on, placement.isStarted || server.lease.holder.state == .ready { return .on }
+        guard state.protection.obstacle(on: server) == nil else { return .off }
+        if placement.protection != .off { return placement.protection }
+        return state.protection.unsharedDisk(of: machine) == nil ? .wanted(since: state.appliedIndex) : .off
+    }
+
+    /// Chooses a place for the slots if the pool has none, or if their repository was removed.
+    private func keepSlots(_ state: inout PoolState) {
+        let former = state.settings.availability
+        var settings = former
+        if case .repository(let place)? = settings.slots, !state.repositories.values.contains(where: { $0.place == place }) {
+            (settings.slotChoice, settings.slots) = (.automatic, nil)
+        }
+        if settings.isOn, settings.slotChoice == .automatic, settings.slots == nil {
+            settings.slots = AvailabilityReview(state).automaticPlace()
+        }
+        guard settings != former else { return }
+        settings.termsChangedAt = state.appliedIndex
+        (state.settings.availability, state.settings.changedAt) = (settings, state.appliedIndex)
+        for change in AvailabilityReview.changes(from: former, to: settings) {
+            state.context.note(.pool, state.pool?.name ?? "", .settingChanged, change)
+        }
+    }
+}

@@ -1,0 +1,140 @@
+import MachineLifecycle
+import Placement
+package import PoolModel
+
+/// Finds out whether the pool, a server and a machine meet the conditions of protection. Each obstacle is a message with its remedy.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+package struct ProtectionReview {
+    private let state: PoolState
+
+    /// The first data format with leases.
+    static let format = 3
+    private static let leastVoters = 3
+
+    init(_ state: PoolState) { self.state = state }
+
+    // MARK: The pool
+
+    /// Nil if the servers hold no leases.
+    package var terms: LeaseTerms? {
+        let settings = state.settings.availability
+        guard settings.isOn, settings.slots != nil || settings.slotChoice == .none else { return nil }
+        return LeaseTerms(since: settings.termsChangedAt, leaseMilliseconds: settings.leaseMilliseconds, slots: settings.slots)
+    }
+
+    package var isAvailable: Bool { terms != nil && obstacleOfPool == nil }
+
+    /// The reason why the pool protects no machine. Nil if it meets the conditions.
+    package var obstacleOfPool: Message? {
+        if let refusal = state.refusal(ofFormat: Self.format) { return refusal.message }
+        guard state.settings.availability.isOn else { return .availabilityIsOff }
+        let servers = state.servers.values.count { !$0.isRemoved }
+        let voters = state.settings.voters.isEmpty ? min(servers, state.settings.voterLimit) : state.settings.voters.count
+        guard voters >= Self.leastVoters else { return .protectionNeedsVoters(count: voters, limited: servers >= Self.leastVoters) }
+        return terms == nil ? .protectionNeedsSlots : nil
+    }
+
+    // MARK: Servers
+
+    /// The reason why a server cannot begin to protect a machine. Nil if it can.
+    package func obstacle(on server: Server) -> Message? {
+        let holder = server.lease.holder
+        switch holder.state {
+        case .missing: return .holderMissing(server: server.name)
+        case .noWatchdog: return .holderWithoutWatchdog(server: server.name)
+        case .ready: break
+        }
+        guard let slots = terms?.slots, !holder.seesSlots || !slots.isSeen(in: server.facts) else { return nil }
+        return .holderWithoutSlots(server: server.name, path: slots.path)
+    }
+
+    /// The machines that FENCED would free, by number.
+    func machines(on server: ServerID) -> [VirtualMachineID] { state.machines(on: server).filter { protection(of: $0) == .on } }
+
+    private func protection(of id: VirtualMachineID) -> PlacementProtection? { state.machines.stored(id)?.machine.placement?.protection }
+
+    /// The machines whose protection a report confirms, by number.
+    func confirmed(by report: HolderReport, on server: ServerID) -> [VirtualMachineID] {
+        guard report.state == .ready, let terms, report.asOf >= terms.since else { return [] }
+        return state.machines(on: server).filter {
+            if case .wanted(let since)? = protection(of: $0) { since <= report.asOf } else { false }
+        }
+    }
+
+    /// The command that stores a server's report. Nil if it would change nothing that matters.
+    func command(for report: HolderReport, of id: ServerID) -> PoolCommand? {
+        guard state.formatVersion >= Self.format, let server = state.servers[id], server.isSessionOpen else { return nil }
+        let known = server.lease.holder
+        let hasNewTerms = report.state == .ready && terms.map { known.asOf < $0.since && $0.since <= report.asOf } == true
+        guard report.state != known.state || report.seesSlots != known.seesSlots || hasNewTerms || !confirmed(by: report, on: id).isEmpty
+        else { return nil }
+        return .lease(server: id, session: server.session, .holder(report))
+    }
+
+    // MARK: Machines
+
+    /// Whether the machine is protected, or would be on a server that can protect it.
+    func wouldProtect(_ machine: VirtualMachine) -> Bool {
+        machine.placement?.protection == .on || machine.protection != .off && isAvailable && unsharedDisk(of: machine) == nil
+    }
+
+    /// The reason why a machine is not protected. For a machine that is off: why it would not be. Nil if there is none.
+    package func obstacle(to machine: VirtualMachine) -> Message? {
+        switch machine.placement.map({ ($0.protection, $0.server) }) {
+        case (.on, _)?: nil
+        case (.wanted, let server)?: .protectionAwaited(server: state.directory[server].name)
+        case (.off, _)?, nil: machine.protection == .off ? .protectionIsOff(vm: machine.name) : missingCondition(of: machine)
+        }
+    }
+
+    private func missingCondition(of machine: VirtualMachine, except skipped: (String) -> Bool = { _ in false }) -> Message? {
+        if let obstacle = obstacleOfPool { return obstacle }
+        if let path = unsharedDisk(of: machine, except: skipped) { return .diskPreventsProtection(path: path) }
+        return machine.placement.flatMap { state.servers[$0.server] }.flatMap(obstacle(on:))
+    }
+
+    /// The path of the first disk that no two servers share.
+    func unsharedDisk(of machine: VirtualMachine, except skipped: (String) -> Bool = { _ in false }) -> String? {
+        let home = (machine.placement?.server ?? machine.lastServer).flatMap { state.servers[$0]?.facts }
+        return machine.openDisks.map(\.path).first { !skipped($0) && !isShared($0, with: home) }
+    }
+
+    private func isShared(_ path: String, with home: ServerFacts?) -> Bool {
+        if let volume = state.volumes.at(path) { return state.repositories[volume.repository].map(isShared) ?? false }
+        let disks = DiskSituation(folders: state.storage.folders(around: [path]))
+        let wanted = home.flatMap { disks.storage(of: path, on: $0) }
+        var seen: Set<DiskStorage> = []
+        for server in state.servers.values where server.roles.contains(.virtualMachine) {
+            guard let storage = disks.storage(of: path, on: server.facts), storage != .local, storage == wanted ?? storage else { continue }
+            if !seen.insert(storage).inserted { return true }
+        }
+        return false
+    }
+
+    private func isShared(_ repository: Repository) -> Bool {
+        state.servers.values.lazy.filter { $0.roles.contains(.virtualMachine) && $0.sees(repository.place.identity) }.prefix(2).count == 2
+    }
+
+    /// Refuses a new or changed machine that must be protected and cannot be, or that would write over the slots.
+    ///
+    /// - Parameter volumes: the volumes that are created with the machine.
+    func check(_ machine: VirtualMachine, replacing former: VirtualMachine?, creating volumes: [VolumeDefinition] = []) throws(Refused) {
+        let added = machine.requirements.disks.added(to: former?.requirements.disks ?? []).map(\.path)
+        if let slots = state.settings.availability.slots, added.contains(where: { StoragePath.normalized($0) == slots.path }) {
+            throw Refused(.invalidValue, .slotsAreNoDisk(path: slots.path))
+        }
+        guard machine.protection == .on else { return }
+        let repositories = volumes.compactMap { state.repository($0.repository) }.filter(isShared)
+        let isNew = { (path: String) in repositories.contains { path.hasPrefix($0.place.path(of: "")) } }
+        let reason: Message? =
+            if former?.protection == .on {
+                unsharedDisk(of: machine) { !added.contains($0) }.map { .diskPreventsProtection(path: $0) }
+            } else if former?.placement?.protection == .on, added.isEmpty {
+                nil
+            } else {
+                missingCondition(of: machine, except: isNew)
+            }
+        if let reason { throw Refused(.protectionUnavailable, .protectionRefused(vm: machine.name, reason: reason)) }
+    }
+}

@@ -1,0 +1,84 @@
+import PoolModel
+
+/// The words of the messages about high availability.
+enum ProtectionWords {
+    static let all: [Message: String] = [
+        .availabilityIsOff: "High availability is switched off in this pool. => Switch it on[: `ovm pool set --ha on`].{@pool-set}",
+        .availabilitySwitched: "High availability was switched {on?on|off}.",
+        .cannotProtect: "cannot protect virtual machines",
+        .diskPreventsProtection: """
+        The disk {path} is not on storage that several servers share. => Move the disk to a shared repository, or detach it. [`ovm \
+        storage ls` shows the servers that see each repository.]{@storage-ls}
+        """,
+        .fenceOrdered: "Server {server} was ordered to give up its protected virtual machines, because {cause:fence}.",
+        .holderChanged: """
+        {state=ready?The lease holder of server {server} is ready, and {slots?reaches the|reaches no} slots|{state=missing?The lease \
+        holder of server {server} does not run|The lease holder of server {server} cannot set the watchdog}}.
+        """,
+        .holderMissing: "The lease holder does not run on server {server}. => Start it there: `systemctl start ovm-lease-holder`.",
+        .holderWithoutSlots: "Server {server} cannot write to the slots in {path}. => Mount or connect that storage on {server}.",
+        .holderWithoutWatchdog: """
+        The lease holder of server {server} cannot set Xen's watchdog. => Stop other programs that use the watchdog there: `systemctl \
+        disable --now xen-watchdog`.
+        """,
+        .leaseLengthChanged: "The length of a lease was changed from {former} ms to {milliseconds} ms.",
+        .leaseLengthOutOfRange: "A lease lasts 3 to 60 seconds. => Choose a length in this range, or the profile fast, normal or patient.",
+        .machinesNowProtected: "Server {server} has confirmed the protection of {count} virtual machine{count=1?|s}.",
+        .nothingToFence: """
+        Server {server} has no protected virtual machines, so fencing would free none. => If the server is off, [run `ovm server \
+        declare-dead {server}`|choose “Declare dead”].{@server-declare-dead {server}}
+        """,
+        .protectedServerLost: """
+        Server {server} is unreachable. The virtual machine may still run there. If the server stops renewing its lease, the pool starts \
+        the machine on another server. => [`ovm server show {server}` shows the lease.]{@server-show {server}}
+        """,
+        .protectionAwaited: "Server {server} has not confirmed the protection yet.",
+        .protectionEnded: "Virtual machine {vm} is no longer protected. {reason}",
+        .protectionIsOff: """
+        Protection is switched off for this virtual machine. => Switch it on[: `ovm vm set {vm} --protect auto`].{@vm-set {vm}}
+        """,
+        .protectionNeedsSlots: """
+        The pool has no place for the slots of its leases. It needs a folder repository that most servers see, and the service \
+        ovm-lease-holder on the servers. => Add a shared folder[ with `ovm storage add`], or name a disk of the SAN[: `ovm pool set \
+        --ha-slots DEVICE`].{@storage-add}
+        """,
+        .protectionNeedsVoters: """
+        Protection needs three voters, but the pool has {count}. => {limited?Allow more voters[: `ovm pool set --voters 5`]|Add a \
+        server. A small computer without Xen is enough[: `ovm pool token create`]}.{@pool-settings}
+        """,
+        .protectionRefused: "Virtual machine {vm} cannot be protected. {reason}",
+        .protectionSet: "Its protection is now set to {wish}.",
+        .renewalChanged: "Server {server} {renewal:renewal}.",
+        .serverCannotBeFenced: """
+        Server {server} has opened a new session in the meantime, so it was not fenced. => Check the server's current status[: `ovm \
+        server show {server}`].{@server-show {server}}
+        """,
+        .serverWasFenced: """
+        Server {server} was fenced, because {cause:fence}. The pool has freed {count} protected virtual machine{count=1?|s}.{rest? \
+        {rest} unprotected machine{rest=1? stays|s stay} bound to the server.}
+        """,
+        .slotDeviceInUse: """
+        The device {path} cannot hold the slots, because {vm?virtual machine {vm} uses it|it is released to users as a disk}. => Choose \
+        a device that has no other use.
+        """,
+        .slotDeviceNotShared: """
+        No two servers report the same disk at {path}. => Name a disk of the SAN by a path that is the same on all servers, such as \
+        /dev/disk/by-id/… or /dev/mapper/….
+        """,
+        .slotRepositoryNotShared: """
+        Repository {repository} cannot hold the slots. It must be a folder that is ready, and at least two servers must see it. => \
+        Choose another repository[ from `ovm storage ls`].{@storage-ls}
+        """,
+        .slotsAreNoDisk: "{path} holds the slots of the pool's leases, so no virtual machine may use it. => Choose another disk.",
+        .slotsChanged: """
+        {path?The servers now renew their leases in {path}|{wanted?The pool has no place for the slots of its leases now|The pool now \
+        protects virtual machines without slots}}.
+        """,
+        .termsChangeMustWait: """
+        The leases cannot be changed now, because server {server} has protected virtual machines and {ordered?is being fenced|does not \
+        report to the pool}. => Try again when the server is back or was fenced. [`ovm server show {server}` shows its \
+        status.]{@server-show {server}}
+        """,
+        .wasFenced: "was fenced",
+    ]
+}
