@@ -806,6 +806,15 @@ nonisolated struct WireChangeSettings: Sendable {
   /// Clears the value of `voters`. Subsequent reads from it will return its default value.
   mutating func clearVoters() {self._voters = nil}
 
+  var availability: WireAvailabilityChange {
+    get {_availability ?? WireAvailabilityChange()}
+    set {_availability = newValue}
+  }
+  /// Returns true if `availability` has been explicitly set.
+  var hasAvailability: Bool {self._availability != nil}
+  /// Clears the value of `availability`. Subsequent reads from it will return its default value.
+  mutating func clearAvailability() {self._availability = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -815,6 +824,7 @@ nonisolated struct WireChangeSettings: Sendable {
   fileprivate var _voterLimit: Int64? = nil
   fileprivate var _voterReplacementNanoseconds: Int64? = nil
   fileprivate var _voters: WirePreferredServers? = nil
+  fileprivate var _availability: WireAvailabilityChange? = nil
 }
 
 nonisolated struct WireHello: Sendable {
@@ -1338,6 +1348,16 @@ nonisolated struct WireCreateMachine: @unchecked Sendable {
     set {_uniqueStorage()._startsWhenReady = newValue}
   }
 
+  /// "on" or "off". Absent for "auto".
+  var protection: String {
+    get {_storage._protection ?? String()}
+    set {_uniqueStorage()._protection = newValue}
+  }
+  /// Returns true if `protection` has been explicitly set.
+  var hasProtection: Bool {_storage._protection != nil}
+  /// Clears the value of `protection`. Subsequent reads from it will return its default value.
+  mutating func clearProtection() {_uniqueStorage()._protection = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1488,6 +1508,15 @@ nonisolated struct WireChangeMachine: @unchecked Sendable {
   var hasConfiguration: Bool {_storage._configuration != nil}
   /// Clears the value of `configuration`. Subsequent reads from it will return its default value.
   mutating func clearConfiguration() {_uniqueStorage()._configuration = nil}
+
+  var protection: String {
+    get {_storage._protection ?? String()}
+    set {_uniqueStorage()._protection = newValue}
+  }
+  /// Returns true if `protection` has been explicitly set.
+  var hasProtection: Bool {_storage._protection != nil}
+  /// Clears the value of `protection`. Subsequent reads from it will return its default value.
+  mutating func clearProtection() {_uniqueStorage()._protection = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2350,6 +2379,15 @@ nonisolated struct WireMemberRequest: Sendable {
     set {request = .rename(newValue)}
   }
 
+  /// The server's present session. Since format 3.
+  var fence: UInt64 {
+    get {
+      if case .fence(let v)? = request {return v}
+      return 0
+    }
+    set {request = .fence(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Request: Equatable, Sendable {
@@ -2359,6 +2397,8 @@ nonisolated struct WireMemberRequest: Sendable {
     case declareDead(UInt64)
     /// The new name. Since format 2.
     case rename(String)
+    /// The server's present session. Since format 3.
+    case fence(UInt64)
 
   }
 
@@ -2596,6 +2636,295 @@ nonisolated struct WireRecoverPool: Sendable {
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+}
+
+nonisolated struct WireSlotDevice: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var path: String = String()
+
+  var identity: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireAvailability: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var isOn: Bool = false
+
+  var leaseMilliseconds: Int64 = 0
+
+  var slotChoice: String = String()
+
+  var slots: WireAvailability.OneOf_Slots? = nil
+
+  var repository: WireRepositoryPlace {
+    get {
+      if case .repository(let v)? = slots {return v}
+      return WireRepositoryPlace()
+    }
+    set {slots = .repository(newValue)}
+  }
+
+  var device: WireSlotDevice {
+    get {
+      if case .device(let v)? = slots {return v}
+      return WireSlotDevice()
+    }
+    set {slots = .device(newValue)}
+  }
+
+  var termsChangedAt: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Slots: Equatable, Sendable {
+    case repository(WireRepositoryPlace)
+    case device(WireSlotDevice)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireAvailabilityChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var isOn: Bool {
+    get {_isOn ?? false}
+    set {_isOn = newValue}
+  }
+  /// Returns true if `isOn` has been explicitly set.
+  var hasIsOn: Bool {self._isOn != nil}
+  /// Clears the value of `isOn`. Subsequent reads from it will return its default value.
+  mutating func clearIsOn() {self._isOn = nil}
+
+  var leaseMilliseconds: Int64 {
+    get {_leaseMilliseconds ?? 0}
+    set {_leaseMilliseconds = newValue}
+  }
+  /// Returns true if `leaseMilliseconds` has been explicitly set.
+  var hasLeaseMilliseconds: Bool {self._leaseMilliseconds != nil}
+  /// Clears the value of `leaseMilliseconds`. Subsequent reads from it will return its default value.
+  mutating func clearLeaseMilliseconds() {self._leaseMilliseconds = nil}
+
+  var slots: WireAvailabilityChange.OneOf_Slots? = nil
+
+  var automatic: Bool {
+    get {
+      if case .automatic(let v)? = slots {return v}
+      return false
+    }
+    set {slots = .automatic(newValue)}
+  }
+
+  var repository: String {
+    get {
+      if case .repository(let v)? = slots {return v}
+      return String()
+    }
+    set {slots = .repository(newValue)}
+  }
+
+  var device: String {
+    get {
+      if case .device(let v)? = slots {return v}
+      return String()
+    }
+    set {slots = .device(newValue)}
+  }
+
+  var withoutSlots: Bool {
+    get {
+      if case .withoutSlots(let v)? = slots {return v}
+      return false
+    }
+    set {slots = .withoutSlots(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Slots: Equatable, Sendable {
+    case automatic(Bool)
+    case repository(String)
+    case device(String)
+    case withoutSlots(Bool)
+
+  }
+
+  init() {}
+
+  fileprivate var _isOn: Bool? = nil
+  fileprivate var _leaseMilliseconds: Int64? = nil
+}
+
+nonisolated struct WireHolderReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var state: String = String()
+
+  var seesSlots: Bool = false
+
+  var asOf: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireLeaseReported: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var session: UInt64 = 0
+
+  var report: WireLeaseReported.OneOf_Report? = nil
+
+  var holder: WireHolderReport {
+    get {
+      if case .holder(let v)? = report {return v}
+      return WireHolderReport()
+    }
+    set {report = .holder(newValue)}
+  }
+
+  var renewal: String {
+    get {
+      if case .renewal(let v)? = report {return v}
+      return String()
+    }
+    set {report = .renewal(newValue)}
+  }
+
+  var ordered: String {
+    get {
+      if case .ordered(let v)? = report {return v}
+      return String()
+    }
+    set {report = .ordered(newValue)}
+  }
+
+  var fenced: String {
+    get {
+      if case .fenced(let v)? = report {return v}
+      return String()
+    }
+    set {report = .fenced(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Report: Equatable, Sendable {
+    case holder(WireHolderReport)
+    case renewal(String)
+    case ordered(String)
+    case fenced(String)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireServerFence: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var boot: WireUuid {
+    get {_boot ?? WireUuid()}
+    set {_boot = newValue}
+  }
+  /// Returns true if `boot` has been explicitly set.
+  var hasBoot: Bool {self._boot != nil}
+  /// Clears the value of `boot`. Subsequent reads from it will return its default value.
+  mutating func clearBoot() {self._boot = nil}
+
+  var session: UInt64 = 0
+
+  var cause: String = String()
+
+  var ended: [WireEndedPlacement] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _boot: WireUuid? = nil
+}
+
+nonisolated struct WireServerLease: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var slot: Int64 {
+    get {_slot ?? 0}
+    set {_slot = newValue}
+  }
+  /// Returns true if `slot` has been explicitly set.
+  var hasSlot: Bool {self._slot != nil}
+  /// Clears the value of `slot`. Subsequent reads from it will return its default value.
+  mutating func clearSlot() {self._slot = nil}
+
+  var holder: WireHolderReport {
+    get {_holder ?? WireHolderReport()}
+    set {_holder = newValue}
+  }
+  /// Returns true if `holder` has been explicitly set.
+  var hasHolder: Bool {self._holder != nil}
+  /// Clears the value of `holder`. Subsequent reads from it will return its default value.
+  mutating func clearHolder() {self._holder = nil}
+
+  var renewal: String {
+    get {_renewal ?? String()}
+    set {_renewal = newValue}
+  }
+  /// Returns true if `renewal` has been explicitly set.
+  var hasRenewal: Bool {self._renewal != nil}
+  /// Clears the value of `renewal`. Subsequent reads from it will return its default value.
+  mutating func clearRenewal() {self._renewal = nil}
+
+  var order: String {
+    get {_order ?? String()}
+    set {_order = newValue}
+  }
+  /// Returns true if `order` has been explicitly set.
+  var hasOrder: Bool {self._order != nil}
+  /// Clears the value of `order`. Subsequent reads from it will return its default value.
+  mutating func clearOrder() {self._order = nil}
+
+  var fence: WireServerFence {
+    get {_fence ?? WireServerFence()}
+    set {_fence = newValue}
+  }
+  /// Returns true if `fence` has been explicitly set.
+  var hasFence: Bool {self._fence != nil}
+  /// Clears the value of `fence`. Subsequent reads from it will return its default value.
+  mutating func clearFence() {self._fence = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _slot: Int64? = nil
+  fileprivate var _holder: WireHolderReport? = nil
+  fileprivate var _renewal: String? = nil
+  fileprivate var _order: String? = nil
+  fileprivate var _fence: WireServerFence? = nil
 }
 
 /// A folder with its path, or a thin pool as GROUP/POOL.
@@ -3610,6 +3939,14 @@ nonisolated struct WireCommand: Sendable {
     set {kind = .disksResolved(newValue)}
   }
 
+  var leaseReported: WireLeaseReported {
+    get {
+      if case .leaseReported(let v)? = kind {return v}
+      return WireLeaseReported()
+    }
+    set {kind = .leaseReported(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -3652,6 +3989,7 @@ nonisolated struct WireCommand: Sendable {
     case template(WireTemplateRequest)
     case storageReported(WireStorageReported)
     case disksResolved(WireDisksResolved)
+    case leaseReported(WireLeaseReported)
 
   }
 
@@ -5435,6 +5773,15 @@ nonisolated struct WireServerState: @unchecked Sendable {
   /// Clears the value of `death`. Subsequent reads from it will return its default value.
   mutating func clearDeath() {_uniqueStorage()._death = nil}
 
+  var lease: WireServerLease {
+    get {_storage._lease ?? WireServerLease()}
+    set {_uniqueStorage()._lease = newValue}
+  }
+  /// Returns true if `lease` has been explicitly set.
+  var hasLease: Bool {_storage._lease != nil}
+  /// Clears the value of `lease`. Subsequent reads from it will return its default value.
+  mutating func clearLease() {_uniqueStorage()._lease = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -5733,6 +6080,32 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
   /// Clears the value of `formerSize`. Subsequent reads from it will return its default value.
   mutating func clearFormerSize() {_uniqueStorage()._formerSize = nil}
 
+  var protection: OneOf_Protection? {
+    get {return _storage._protection}
+    set {_uniqueStorage()._protection = newValue}
+  }
+
+  var protectionWantedSince: UInt64 {
+    get {
+      if case .protectionWantedSince(let v)? = _storage._protection {return v}
+      return 0
+    }
+    set {_uniqueStorage()._protection = .protectionWantedSince(newValue)}
+  }
+
+  var isProtected: Bool {
+    get {
+      if case .isProtected(let v)? = _storage._protection {return v}
+      return false
+    }
+    set {_uniqueStorage()._protection = .isProtected(newValue)}
+  }
+
+  var isFrozen: Bool {
+    get {_storage._isFrozen}
+    set {_uniqueStorage()._isFrozen = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// With the values up to `migration`, the domain has not started yet.
@@ -5745,6 +6118,12 @@ nonisolated struct WireMachinePlacement: @unchecked Sendable {
     case paused(Bool)
     case halted(Bool)
     case ended(WireEnded)
+
+  }
+
+  nonisolated enum OneOf_Protection: Equatable, Sendable {
+    case protectionWantedSince(UInt64)
+    case isProtected(Bool)
 
   }
 
@@ -5883,6 +6262,8 @@ nonisolated struct WireAwaitedStart: Sendable {
   var sharedRoots: [String] = []
 
   var failures: [WireFailedStart] = []
+
+  var isFailover: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -7263,6 +7644,16 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
     get {_storage._groups}
     set {_uniqueStorage()._groups = newValue}
   }
+
+  /// Absent while the settings are those of a new pool.
+  var availability: WireAvailability {
+    get {_storage._availability ?? WireAvailability()}
+    set {_uniqueStorage()._availability = newValue}
+  }
+  /// Returns true if `availability` has been explicitly set.
+  var hasAvailability: Bool {_storage._availability != nil}
+  /// Clears the value of `availability`. Subsequent reads from it will return its default value.
+  mutating func clearAvailability() {_uniqueStorage()._availability = nil}
 
   var allowedDiskPaths: [String] {
     get {_storage._allowedDiskPaths}
@@ -8647,7 +9038,7 @@ nonisolated extension WireCapacity: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2},capacity\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}voter_replacement_nanoseconds\0\u{4}\u{3}corrects_time\0\u{1}voters\0\u{4}S\u{1}allowed_disk_paths\0\u{3}disallowed_disk_paths\0\u{2}\u{9}availability\0\u{2}#capacity\0\u{c}\u{4}\u{1}\u{c}\u{5}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8662,6 +9053,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 7: try { try decoder.decodeSingularMessageField(value: &self._voters) }()
       case 90: try { try decoder.decodeRepeatedStringField(value: &self.allowedDiskPaths) }()
       case 91: try { try decoder.decodeRepeatedStringField(value: &self.disallowedDiskPaths) }()
+      case 100: try { try decoder.decodeSingularMessageField(value: &self._availability) }()
       case 135: try { try decoder.decodeSingularMessageField(value: &self._capacity) }()
       default: break
       }
@@ -8694,6 +9086,9 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.disallowedDiskPaths.isEmpty {
       try visitor.visitRepeatedStringField(value: self.disallowedDiskPaths, fieldNumber: 91)
     }
+    try { if let v = self._availability {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+    } }()
     try { if let v = self._capacity {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
     } }()
@@ -8709,6 +9104,7 @@ nonisolated extension WireChangeSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.allowedDiskPaths != rhs.allowedDiskPaths {return false}
     if lhs.disallowedDiskPaths != rhs.disallowedDiskPaths {return false}
     if lhs._voters != rhs._voters {return false}
+    if lhs._availability != rhs._availability {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9441,7 +9837,7 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".CreateMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}uuid\0\u{1}configuration\0\u{1}requirements\0\u{3}preferred_servers\0\u{4}#configured_name\0\u{1}autostart\0\u{1}group\0\u{2}\u{12}volumes\0\u{3}starts_when_ready\0\u{4}\u{1d}host_settings\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}uuid\0\u{1}configuration\0\u{1}requirements\0\u{3}preferred_servers\0\u{4}#configured_name\0\u{1}autostart\0\u{1}group\0\u{2}\u{12}volumes\0\u{3}starts_when_ready\0\u{4}\u{1d}host_settings\0\u{2}\u{a}protection\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -9455,6 +9851,7 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     var _hostSettings: WireHostSettings? = nil
     var _volumes: [WireCreateVolume] = []
     var _startsWhenReady: Bool = false
+    var _protection: String? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9476,6 +9873,7 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       _hostSettings = source._hostSettings
       _volumes = source._volumes
       _startsWhenReady = source._startsWhenReady
+      _protection = source._protection
     }
   }
 
@@ -9505,6 +9903,7 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         case 60: try { try decoder.decodeRepeatedMessageField(value: &_storage._volumes) }()
         case 61: try { try decoder.decodeSingularBoolField(value: &_storage._startsWhenReady) }()
         case 90: try { try decoder.decodeSingularMessageField(value: &_storage._hostSettings) }()
+        case 100: try { try decoder.decodeSingularStringField(value: &_storage._protection) }()
         default: break
         }
       }
@@ -9550,6 +9949,9 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._hostSettings {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 90)
       } }()
+      try { if let v = _storage._protection {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 100)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9570,6 +9972,7 @@ nonisolated extension WireCreateMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._hostSettings != rhs_storage._hostSettings {return false}
         if _storage._volumes != rhs_storage._volumes {return false}
         if _storage._startsWhenReady != rhs_storage._startsWhenReady {return false}
+        if _storage._protection != rhs_storage._protection {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9665,7 +10068,7 @@ nonisolated extension WireChangeConfiguration: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ChangeMachine"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}mebibytes\0\u{3}virtual_cpus\0\u{3}preferred_servers\0\u{4})added_rules\0\u{3}removed_rules\0\u{3}is_forced\0\u{1}autostart\0\u{3}start_order\0\u{3}start_delay_seconds\0\u{2}\u{a}configuration\0\u{2}(protection\0")
 
   fileprivate class _StorageClass {
     var _name: String? = nil
@@ -9679,6 +10082,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
     var _startOrder: Int64? = nil
     var _startDelaySeconds: Int64? = nil
     var _configuration: WireChangeConfiguration? = nil
+    var _protection: String? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9700,6 +10104,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       _startOrder = source._startOrder
       _startDelaySeconds = source._startDelaySeconds
       _configuration = source._configuration
+      _protection = source._protection
     }
   }
 
@@ -9729,6 +10134,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         case 49: try { try decoder.decodeSingularInt64Field(value: &_storage._startOrder) }()
         case 50: try { try decoder.decodeSingularInt64Field(value: &_storage._startDelaySeconds) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._configuration) }()
+        case 100: try { try decoder.decodeSingularStringField(value: &_storage._protection) }()
         default: break
         }
       }
@@ -9774,6 +10180,9 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._configuration {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
       } }()
+      try { if let v = _storage._protection {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 100)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9794,6 +10203,7 @@ nonisolated extension WireChangeMachine: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._startOrder != rhs_storage._startOrder {return false}
         if _storage._startDelaySeconds != rhs_storage._startDelaySeconds {return false}
         if _storage._configuration != rhs_storage._configuration {return false}
+        if _storage._protection != rhs_storage._protection {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -11235,7 +11645,7 @@ nonisolated extension WireMachineRequest: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireMemberRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MemberRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}maintenance\0\u{1}remove\0\u{3}declare_dead\0\u{1}rename\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}maintenance\0\u{1}remove\0\u{3}declare_dead\0\u{1}rename\0\u{2}_\u{1}fence\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11276,6 +11686,14 @@ nonisolated extension WireMemberRequest: SwiftProtobuf.Message, SwiftProtobuf._M
           self.request = .rename(v)
         }
       }()
+      case 100: try {
+        var v: UInt64?
+        try decoder.decodeSingularUInt64Field(value: &v)
+        if let v = v {
+          if self.request != nil {try decoder.handleConflictingOneOf()}
+          self.request = .fence(v)
+        }
+      }()
       default: break
       }
     }
@@ -11305,6 +11723,10 @@ nonisolated extension WireMemberRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     case .rename?: try {
       guard case .rename(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    }()
+    case .fence?: try {
+      guard case .fence(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 100)
     }()
     case nil: break
     }
@@ -11709,6 +12131,458 @@ nonisolated extension WireRecoverPool: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
   static func ==(lhs: WireRecoverPool, rhs: WireRecoverPool) -> Bool {
     if lhs.without != rhs.without {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSlotDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SlotDevice"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}identity\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.identity) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if !self.identity.isEmpty {
+      try visitor.visitSingularStringField(value: self.identity, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSlotDevice, rhs: WireSlotDevice) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.identity != rhs.identity {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAvailability: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Availability"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}is_on\0\u{3}lease_milliseconds\0\u{3}slot_choice\0\u{1}repository\0\u{1}device\0\u{3}terms_changed_at\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.isOn) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.leaseMilliseconds) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.slotChoice) }()
+      case 4: try {
+        var v: WireRepositoryPlace?
+        var hadOneofValue = false
+        if let current = self.slots {
+          hadOneofValue = true
+          if case .repository(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.slots = .repository(v)
+        }
+      }()
+      case 5: try {
+        var v: WireSlotDevice?
+        var hadOneofValue = false
+        if let current = self.slots {
+          hadOneofValue = true
+          if case .device(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.slots = .device(v)
+        }
+      }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.termsChangedAt) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.isOn != false {
+      try visitor.visitSingularBoolField(value: self.isOn, fieldNumber: 1)
+    }
+    if self.leaseMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.leaseMilliseconds, fieldNumber: 2)
+    }
+    if !self.slotChoice.isEmpty {
+      try visitor.visitSingularStringField(value: self.slotChoice, fieldNumber: 3)
+    }
+    switch self.slots {
+    case .repository?: try {
+      guard case .repository(let v)? = self.slots else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .device?: try {
+      guard case .device(let v)? = self.slots else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    if self.termsChangedAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.termsChangedAt, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAvailability, rhs: WireAvailability) -> Bool {
+    if lhs.isOn != rhs.isOn {return false}
+    if lhs.leaseMilliseconds != rhs.leaseMilliseconds {return false}
+    if lhs.slotChoice != rhs.slotChoice {return false}
+    if lhs.slots != rhs.slots {return false}
+    if lhs.termsChangedAt != rhs.termsChangedAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAvailabilityChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AvailabilityChange"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}is_on\0\u{3}lease_milliseconds\0\u{1}automatic\0\u{1}repository\0\u{1}device\0\u{3}without_slots\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self._isOn) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._leaseMilliseconds) }()
+      case 3: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.slots != nil {try decoder.handleConflictingOneOf()}
+          self.slots = .automatic(v)
+        }
+      }()
+      case 4: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.slots != nil {try decoder.handleConflictingOneOf()}
+          self.slots = .repository(v)
+        }
+      }()
+      case 5: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.slots != nil {try decoder.handleConflictingOneOf()}
+          self.slots = .device(v)
+        }
+      }()
+      case 6: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.slots != nil {try decoder.handleConflictingOneOf()}
+          self.slots = .withoutSlots(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._isOn {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._leaseMilliseconds {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
+    } }()
+    switch self.slots {
+    case .automatic?: try {
+      guard case .automatic(let v)? = self.slots else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    }()
+    case .repository?: try {
+      guard case .repository(let v)? = self.slots else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    }()
+    case .device?: try {
+      guard case .device(let v)? = self.slots else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    }()
+    case .withoutSlots?: try {
+      guard case .withoutSlots(let v)? = self.slots else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAvailabilityChange, rhs: WireAvailabilityChange) -> Bool {
+    if lhs._isOn != rhs._isOn {return false}
+    if lhs._leaseMilliseconds != rhs._leaseMilliseconds {return false}
+    if lhs.slots != rhs.slots {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireHolderReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".HolderReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{3}sees_slots\0\u{3}as_of\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.state) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.seesSlots) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.asOf) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.state.isEmpty {
+      try visitor.visitSingularStringField(value: self.state, fieldNumber: 1)
+    }
+    if self.seesSlots != false {
+      try visitor.visitSingularBoolField(value: self.seesSlots, fieldNumber: 2)
+    }
+    if self.asOf != 0 {
+      try visitor.visitSingularUInt64Field(value: self.asOf, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireHolderReport, rhs: WireHolderReport) -> Bool {
+    if lhs.state != rhs.state {return false}
+    if lhs.seesSlots != rhs.seesSlots {return false}
+    if lhs.asOf != rhs.asOf {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireLeaseReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".LeaseReported"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{1}holder\0\u{1}renewal\0\u{1}ordered\0\u{1}fenced\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      case 3: try {
+        var v: WireHolderReport?
+        var hadOneofValue = false
+        if let current = self.report {
+          hadOneofValue = true
+          if case .holder(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.report = .holder(v)
+        }
+      }()
+      case 4: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.report != nil {try decoder.handleConflictingOneOf()}
+          self.report = .renewal(v)
+        }
+      }()
+      case 5: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.report != nil {try decoder.handleConflictingOneOf()}
+          self.report = .ordered(v)
+        }
+      }()
+      case 6: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.report != nil {try decoder.handleConflictingOneOf()}
+          self.report = .fenced(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
+    }
+    switch self.report {
+    case .holder?: try {
+      guard case .holder(let v)? = self.report else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .renewal?: try {
+      guard case .renewal(let v)? = self.report else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    }()
+    case .ordered?: try {
+      guard case .ordered(let v)? = self.report else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    }()
+    case .fenced?: try {
+      guard case .fenced(let v)? = self.report else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 6)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireLeaseReported, rhs: WireLeaseReported) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.session != rhs.session {return false}
+    if lhs.report != rhs.report {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireServerFence: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ServerFence"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}boot\0\u{1}session\0\u{1}cause\0\u{1}ended\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._boot) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.ended) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._boot {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
+    }
+    if !self.cause.isEmpty {
+      try visitor.visitSingularStringField(value: self.cause, fieldNumber: 3)
+    }
+    if !self.ended.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.ended, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireServerFence, rhs: WireServerFence) -> Bool {
+    if lhs._boot != rhs._boot {return false}
+    if lhs.session != rhs.session {return false}
+    if lhs.cause != rhs.cause {return false}
+    if lhs.ended != rhs.ended {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireServerLease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ServerLease"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}slot\0\u{1}holder\0\u{1}renewal\0\u{1}order\0\u{1}fence\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self._slot) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._renewal) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self._order) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._fence) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._slot {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._holder {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._renewal {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._order {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._fence {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireServerLease, rhs: WireServerLease) -> Bool {
+    if lhs._slot != rhs._slot {return false}
+    if lhs._holder != rhs._holder {return false}
+    if lhs._renewal != rhs._renewal {return false}
+    if lhs._order != rhs._order {return false}
+    if lhs._fence != rhs._fence {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12932,7 +13806,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{2}N\u{1}alerts\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}-alerts\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -13414,6 +14288,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
           self.kind = .disksResolved(v)
         }
       }()
+      case 100: try {
+        var v: WireLeaseReported?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .leaseReported(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .leaseReported(v)
+        }
+      }()
       case 145: try {
         var v: WireAlertCommand?
         var hadOneofValue = false
@@ -13589,6 +14476,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
     case .disksResolved?: try {
       guard case .disksResolved(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 67)
+    }()
+    case .leaseReported?: try {
+      guard case .leaseReported(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
     }()
     case .alerts?: try {
       guard case .alerts(let v)? = self.kind else { preconditionFailure() }
@@ -16681,7 +17572,7 @@ nonisolated extension WireDeath: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{4}\u{10}unmanaged_domains\0\u{4}o\u{1}blocked_reason\0\u{1}death\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{4}\u{10}unmanaged_domains\0\u{2}F\u{1}lease\0\u{4})blocked_reason\0\u{1}death\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -16701,6 +17592,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _unmanagedDomains: [WireUnmanagedDomain] = []
     var _blockedReason: WireMessage? = nil
     var _death: WireDeath? = nil
+    var _lease: WireServerLease? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -16728,6 +17620,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _unmanagedDomains = source._unmanagedDomains
       _blockedReason = source._blockedReason
       _death = source._death
+      _lease = source._lease
     }
   }
 
@@ -16761,6 +17654,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._joinedAtMilliseconds) }()
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
         case 30: try { try decoder.decodeRepeatedMessageField(value: &_storage._unmanagedDomains) }()
+        case 100: try { try decoder.decodeSingularMessageField(value: &_storage._lease) }()
         case 141: try { try decoder.decodeSingularMessageField(value: &_storage._blockedReason) }()
         case 142: try { try decoder.decodeSingularMessageField(value: &_storage._death) }()
         default: break
@@ -16820,6 +17714,9 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if !_storage._unmanagedDomains.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._unmanagedDomains, fieldNumber: 30)
       }
+      try { if let v = _storage._lease {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+      } }()
       try { if let v = _storage._blockedReason {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 141)
       } }()
@@ -16852,6 +17749,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._unmanagedDomains != rhs_storage._unmanagedDomains {return false}
         if _storage._blockedReason != rhs_storage._blockedReason {return false}
         if _storage._death != rhs_storage._death {return false}
+        if _storage._lease != rhs_storage._lease {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -17152,7 +18050,7 @@ nonisolated extension WireMachineSize: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MachinePlacement"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}epoch\0\u{1}session\0\u{3}is_confirmed\0\u{1}boot\0\u{1}restart\0\u{3}saved_state\0\u{1}migration\0\u{1}running\0\u{1}paused\0\u{1}halted\0\u{1}ended\0\u{1}order\0\u{3}former_size\0\u{4}V\u{1}protection_wanted_since\0\u{3}is_protected\0\u{3}is_frozen\0")
 
   fileprivate class _StorageClass {
     var _server: UInt64 = 0
@@ -17162,6 +18060,8 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
     var _domain: WireMachinePlacement.OneOf_Domain?
     var _order: WirePendingOperation? = nil
     var _formerSize: WireMachineSize? = nil
+    var _protection: WireMachinePlacement.OneOf_Protection?
+    var _isFrozen: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -17179,6 +18079,8 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
       _domain = source._domain
       _order = source._order
       _formerSize = source._formerSize
+      _protection = source._protection
+      _isFrozen = source._isFrozen
     }
   }
 
@@ -17277,6 +18179,23 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
         }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._order) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._formerSize) }()
+        case 100: try {
+          var v: UInt64?
+          try decoder.decodeSingularUInt64Field(value: &v)
+          if let v = v {
+            if _storage._protection != nil {try decoder.handleConflictingOneOf()}
+            _storage._protection = .protectionWantedSince(v)
+          }
+        }()
+        case 101: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._protection != nil {try decoder.handleConflictingOneOf()}
+            _storage._protection = .isProtected(v)
+          }
+        }()
+        case 102: try { try decoder.decodeSingularBoolField(value: &_storage._isFrozen) }()
         default: break
         }
       }
@@ -17342,6 +18261,20 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._formerSize {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
       } }()
+      switch _storage._protection {
+      case .protectionWantedSince?: try {
+        guard case .protectionWantedSince(let v)? = _storage._protection else { preconditionFailure() }
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 100)
+      }()
+      case .isProtected?: try {
+        guard case .isProtected(let v)? = _storage._protection else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 101)
+      }()
+      case nil: break
+      }
+      if _storage._isFrozen != false {
+        try visitor.visitSingularBoolField(value: _storage._isFrozen, fieldNumber: 102)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -17358,6 +18291,8 @@ nonisolated extension WireMachinePlacement: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._domain != rhs_storage._domain {return false}
         if _storage._order != rhs_storage._order {return false}
         if _storage._formerSize != rhs_storage._formerSize {return false}
+        if _storage._protection != rhs_storage._protection {return false}
+        if _storage._isFrozen != rhs_storage._isFrozen {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -17590,7 +18525,7 @@ nonisolated extension WireFailedStart: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".AwaitedStart"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}shared_roots\0\u{1}failures\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}shared_roots\0\u{1}failures\0\u{4}b\u{1}is_failover\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17600,6 +18535,7 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.sharedRoots) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.failures) }()
+      case 100: try { try decoder.decodeSingularBoolField(value: &self.isFailover) }()
       default: break
       }
     }
@@ -17612,12 +18548,16 @@ nonisolated extension WireAwaitedStart: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.failures.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.failures, fieldNumber: 2)
     }
+    if self.isFailover != false {
+      try visitor.visitSingularBoolField(value: self.isFailover, fieldNumber: 100)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireAwaitedStart, rhs: WireAwaitedStart) -> Bool {
     if lhs.sharedRoots != rhs.sharedRoots {return false}
     if lhs.failures != rhs.failures {return false}
+    if lhs.isFailover != rhs.isFailover {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -19553,7 +20493,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{2}!capacity\0\u{2}\u{a}alerts\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{2} capacity\0\u{2}\u{a}alerts\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -19588,6 +20528,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _tagEventsDroppedUpTo: UInt64 = 0
     var _accounts: [WireAccountState] = []
     var _groups: [WireGroupState] = []
+    var _availability: WireAvailability? = nil
     var _allowedDiskPaths: [String] = []
     var _storage: WireStorageState? = nil
     var _lastAddress: UInt64 = 0
@@ -19636,6 +20577,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _tagEventsDroppedUpTo = source._tagEventsDroppedUpTo
       _accounts = source._accounts
       _groups = source._groups
+      _availability = source._availability
       _allowedDiskPaths = source._allowedDiskPaths
       _storage = source._storage
       _lastAddress = source._lastAddress
@@ -19696,6 +20638,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 90: try { try decoder.decodeRepeatedStringField(value: &_storage._allowedDiskPaths) }()
         case 101: try { try decoder.decodeRepeatedMessageField(value: &_storage._accounts) }()
         case 102: try { try decoder.decodeRepeatedMessageField(value: &_storage._groups) }()
+        case 103: try { try decoder.decodeSingularMessageField(value: &_storage._availability) }()
         case 135: try { try decoder.decodeSingularMessageField(value: &_storage._capacity) }()
         case 145: try { try decoder.decodeSingularMessageField(value: &_storage._alerts) }()
         default: break
@@ -19818,6 +20761,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._groups.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._groups, fieldNumber: 102)
       }
+      try { if let v = _storage._availability {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 103)
+      } }()
       try { if let v = _storage._capacity {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
       } }()
@@ -19865,6 +20811,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._tagEventsDroppedUpTo != rhs_storage._tagEventsDroppedUpTo {return false}
         if _storage._accounts != rhs_storage._accounts {return false}
         if _storage._groups != rhs_storage._groups {return false}
+        if _storage._availability != rhs_storage._availability {return false}
         if _storage._allowedDiskPaths != rhs_storage._allowedDiskPaths {return false}
         if _storage._storage != rhs_storage._storage {return false}
         if _storage._lastAddress != rhs_storage._lastAddress {return false}
