@@ -93,6 +93,7 @@ let core: [Target] = [
     module("MachineLifecycle", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module(
         "PoolStateMachine", layer: "Core", mayImport: ["PoolModel", "Placement", "MachineLifecycle", "DequeModule"], settings: fast),
+    module("Leases", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module("VMConfigFile", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module(
         "AgentCore", layer: "Core", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
@@ -100,7 +101,7 @@ let core: [Target] = [
 ]
 
 let ports: [Target] = [
-    module("AgentPorts", layer: "Ports", mayImport: ["PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"]),
+    module("AgentPorts", layer: "Ports", mayImport: ["Leases", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"]),
     module("APIDocuments", layer: "Ports", mayImport: ["PoolModel"]),
     module("PoolMessages", layer: "Ports", mayImport: ["PoolModel"]),
 ]

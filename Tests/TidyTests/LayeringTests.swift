@@ -20,6 +20,7 @@ struct LayeringTests {
     func keepsCorePure() throws {
         let allowed: Set<String> = [
             "PoolModel", "RaftCore", "Placement", "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "AgentCore", "DequeModule",
+            "Leases",
         ]
         let sources = try Self.sources("Sources/Core")
         #expect(sources.count > 40)

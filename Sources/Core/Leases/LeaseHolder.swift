@@ -1,0 +1,230 @@
+package import PoolModel
+
+/// The lease holder of one server, as a value: inputs to effects. It renews the lease, and `HostKeeper` makes the server follow it.
+package struct LeaseHolder: Sendable {
+    private let boot: UniqueIdentifier
+    private var memory: HolderMemory
+    private var saved: HolderMemory
+    private var host = HostKeeper()
+    /// `LeaseTerms.digest` of the configuration.
+    private var digest: UInt64?
+    private var confirmed = LogIndex.zero
+    private var nextRound: LeaseTime?
+    private var writing: (beat: Beat, began: LeaseTime)?
+    private var lastBeat: LeaseTime?
+    /// The last session for which "ended" was tried, and whether it is in the slot.
+    private var endedBeat: (session: SessionNumber, isWritten: Bool)?
+    /// After an order the bar waits until this time, because it would also keep "ended" from the slot.
+    private var barDelay: LeaseTime?
+    private var lastCommand: UInt64 = 0
+    private var told: HolderStatus?
+    private var hasWatchdog = true
+    private var hasGuestNetwork = true
+
+    /// - Parameter memory: the last `.save` of this boot. The first input must follow at once.
+    package init(boot: UniqueIdentifier, memory: HolderMemory = HolderMemory()) {
+        self.boot = boot
+        self.memory = memory
+        saved = memory
+        digest = memory.configuration?.terms?.digest
+    }
+
+    /// The time until the holder needs a `.tick`, if no other input comes. Ask after each step.
+    package func nextWake(at now: LeaseTime) -> Duration {
+        let times = [nextRound ?? now, memory.leaseEnd, barDelay, host.retryAt]
+        return times.reduce(LeaseTiming.interval) { wait, time in time.map { min(wait, max(.zero, now.remaining(until: $0))) } ?? wait }
+    }
+
+    /// - Parameter now: read after the input came.
+    package mutating func step(_ input: HolderInput, at now: LeaseTime) -> [HolderEffect] {
+        var effects: [HolderEffect] = []
+        let isRound = nextRound.map { now.remaining(until: $0) <= .zero } ?? true
+        if isRound {
+            nextRound = now + LeaseTiming.interval
+            host.beginRound()
+        }
+        if isRound || memory.leaseEnd == nil { renewWithoutMaster(now) }
+        // The end comes first, so that no late input hides it.
+        if let end = memory.leaseEnd, now.remaining(until: end) <= .zero { endLease(&effects) }
+        if let end = barDelay, now.remaining(until: end) <= .zero { barDelay = nil }
+        var mustTell = isRound
+        switch input {
+        case .tick: break
+        case .command(let command):
+            obey(command, now, &effects)
+            mustTell = true
+        case .agentConnected:
+            lastCommand = 0
+            mustTell = true
+        case .hostAnswered(let answer): host.receive(answer, &memory, at: now, &effects)
+        case .beatEnded(let result): beatEnded(result, now, &effects)
+        case .hostRead(let watchdog, let network): (hasWatchdog, hasGuestNetwork) = (watchdog, network)
+        case .stop: host.beginStop()
+        }
+        let action = host.next(&memory, delaysBar: barDelay != nil, at: now, &effects)
+        if let beat = nextBeat(isRound: isRound, now) { effects.append(beat) }
+        tell(always: mustTell, isRound: isRound, now, &effects)
+        if let action { effects.append(action) }
+        // The next holder must know all that this one has promised or begun.
+        if memory != saved {
+            saved = memory
+            effects.insert(.save(memory), at: 0)
+        }
+        return effects
+    }
+
+    // MARK: The lease
+
+    private var session: SessionNumber { memory.configuration?.session ?? .none }
+    private var isSessionEnded: Bool { memory.ended.map { $0 >= session } ?? false }
+    /// Whether the session has ended, and nothing of it can run or write any more.
+    private var hasEnded: Bool { isSessionEnded && (!memory.isArmed || host.isSafe(memory)) }
+
+    private mutating func endLease(_ effects: inout [HolderEffect]) {
+        memory.leaseEnd = nil
+        memory.hasOldLease = false
+        if memory.isArmed { effects.append(.notice(.leaseEnded)) }
+        host.leaseEnded(&memory)
+    }
+
+    /// Nobody fences a server that is released, or whose pool has no leases.
+    private mutating func renewWithoutMaster(_ now: LeaseTime) {
+        guard let configuration = memory.configuration, !isSessionEnded, !memory.mustReboot else { return }
+        guard memory.isReleased || (configuration.terms == nil && memory.isArmed) else { return }
+        extend(to: now + memory.timing.lease)
+    }
+
+    private mutating func extend(to end: LeaseTime) {
+        memory.leaseEnd = memory.leaseEnd?.later(end) ?? end
+        barDelay = nil
+    }
+
+    private mutating func obey(_ command: HolderCommand, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        lastCommand = command.number
+        switch command.kind {
+        case .configure(let configuration): configure(configuration, now, &effects)
+        case .answer(let answered, let terms, let stamp):
+            let end = stamp + memory.timing.lease
+            guard answered == session, terms == digest, !isSessionEnded, !memory.mustReboot else { return }
+            guard stamp.remaining(until: now) >= .zero, now.remaining(until: end) > .zero else { return }
+            if memory.hasOldLease { (memory.leaseEnd, memory.hasOldLease) = (nil, false) }
+            extend(to: end)
+        case .check: break
+        case .end(let ended): end(ended, &effects)
+        case .released(let released):
+            if released == session { memory.isReleased = true }
+            renewWithoutMaster(now)
+        case .opening:
+            renewWithoutMaster(now)
+            memory.isReleased = false
+        }
+    }
+
+    private mutating func configure(_ new: HolderConfiguration, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        let old = memory.configuration
+        if let old, old.owner.pool != new.owner.pool || old.owner.server != new.owner.server {
+            // The server has joined a pool again. Its old domains remain under the old lease.
+            guard !memory.isArmed else { return }
+            (memory.leaseEnd, memory.ended, memory.isReleased, endedBeat, confirmed) = (nil, nil, false, nil, .zero)
+        } else if let old, old.owner == new.owner, new.asOf < old.asOf || new.session < old.session {
+            return
+        }
+        memory.configuration = new
+        if new.session != old?.session { memory.isReleased = false }
+        if new.terms != old?.terms || new.owner != old?.owner {
+            digest = new.terms?.digest
+            lastBeat = nil
+            memory.leaseEnd = memory.leaseEnd?.earlier(now + memory.timing.lease)
+            memory.hasOldLease = memory.leaseEnd != nil && new.terms != nil
+        }
+        if let fenced = new.fenced, fenced != old?.fenced {
+            // FENCED uses up the next session number too.
+            end(fenced.next, &effects)
+            (barDelay, endedBeat) = (nil, (fenced.next, true))
+        }
+        if new.terms == nil { renewWithoutMaster(now) }
+        if new.needsLease != old?.needsLease || new.unprotected != old?.unprotected { host.listAgain() }
+    }
+
+    private mutating func end(_ ended: SessionNumber, _ effects: inout [HolderEffect]) {
+        guard ended >= session, memory.ended.map({ ended > $0 }) ?? true else { return }
+        memory.ended = ended
+        memory.isReleased = false
+        effects.append(.notice(.ordered(ended)))
+        guard let leaseEnd = memory.leaseEnd else { return }
+        if memory.configuration?.slot != nil, memory.configuration?.terms?.slots != nil { barDelay = leaseEnd }
+        endLease(&effects)
+    }
+
+    // MARK: Beats
+
+    /// A server without a lease writes no beats. They would keep the others from starting its frozen machines.
+    private mutating func nextBeat(isRound: Bool, _ now: LeaseTime) -> HolderEffect? {
+        guard writing == nil, let configuration = memory.configuration, let digest, let place = configuration.terms?.slots,
+            let slot = configuration.slot
+        else { return nil }
+        if hasEnded, let ended = memory.ended {
+            if let endedBeat, endedBeat.session == ended, endedBeat.isWritten || !isRound { return nil }
+            endedBeat = (ended, false)
+        } else {
+            guard isRound, memory.leaseEnd != nil else { return nil }
+        }
+        memory.beatCounter &+= 1
+        let beat = Beat(
+            owner: configuration.owner, session: max(session, memory.ended ?? .none), boot: boot, counter: memory.beatCounter, terms: digest,
+            logIndex: configuration.asOf, isEnded: hasEnded, hasGuestNetwork: hasGuestNetwork)
+        writing = (beat, now)
+        return .beat(beat, place: place, slot: slot)
+    }
+
+    private mutating func beatEnded(_ result: BeatResult, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        guard let (beat, began) = writing else { return }
+        writing = nil
+        guard case .written(let order) = result, beat.terms == digest, beat.owner == memory.configuration?.owner else { return }
+        lastBeat = now
+        if beat.isEnded { (endedBeat, barDelay) = ((beat.session, true), nil) }
+        if let order, order.owner == beat.owner, order.session >= session {
+            if order.isDeclaredDead { memory.mustReboot = true }
+            end(order.session, &effects)
+        } else if memory.leaseEnd != nil, !beat.isEnded {
+            extend(to: began + memory.timing.lease)
+        }
+    }
+
+    // MARK: The agent
+
+    private mutating func tell(always: Bool, isRound: Bool, _ now: LeaseTime, _ effects: inout [HolderEffect]) {
+        let mayRun = host.mayRun(memory)
+        if let configuration = memory.configuration, !memory.hasOldLease, configuration.needsLease ? mayRun : true {
+            confirmed = configuration.asOf
+        }
+        var status = HolderStatus(stamp: told?.stamp ?? now)
+        status.command = lastCommand
+        status.session = session
+        status.terms = memory.configuration?.terms
+        status.asOf = confirmed
+        status.isLeaseValid = memory.leaseEnd != nil
+        status.mayRun = mayRun
+        status.isFrozen = memory.isFrozen
+        status.freezeCount = memory.freezeCount
+        status.isEnded = hasEnded
+        status.mayDestroy = memory.isFenced && (!memory.isArmed || (host.isSafe(memory) && !memory.mayHoldWrites && !memory.mayBeBarred))
+        status.isReleased = memory.isReleased
+        status.hasWatchdog = hasWatchdog && !host.hasTimerFailed
+        status.isArmed = memory.isArmed
+        status.seesSlots = lastBeat.map { now.elapsed(since: $0) <= LeaseTiming.interval * 3 } ?? false
+        status.hasGuestNetwork = hasGuestNetwork
+        guard always || status != told else { return }
+        status.stamp = now
+        told = status
+        status.isRequestDue = isRound
+        effects.append(.tell(status))
+    }
+}
+
+extension HolderMemory {
+    var timing: LeaseTiming { configuration?.terms?.timing ?? LeaseTiming(leaseMilliseconds: LeaseProfile.normal.milliseconds) }
+
+    /// Whether FENCED is committed, and the server has had no lease since.
+    var isFenced: Bool { leaseEnd == nil && configuration?.fenced != nil }
+}
