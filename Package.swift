@@ -111,6 +111,7 @@ let adapters: [Target] = [
     .systemLibrary(name: "CSQLite", path: "Sources/C/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
     .systemLibrary(name: "CZlib", path: "Sources/C/CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CXenLight", path: "Sources/C/CXenLight", providers: [.apt(["libxen-dev"])]),
+    .systemLibrary(name: "CXenControl", path: "Sources/C/CXenControl", providers: [.apt(["libxen-dev"])]),
     module("EventLoops", layer: "Adapters", mayImport: ["NIOCore"]),
     .systemLibrary(name: "CLinuxFiles", path: "Sources/C/CLinuxFiles"),
     .systemLibrary(name: "CLinuxClock", path: "Sources/C/CLinuxClock"),
@@ -142,8 +143,11 @@ let adapters: [Target] = [
         "XenAdapter", layer: "Adapters",
         mayImport: [
             "AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "ConsoleStreams", "CXenLight", "Logging",
-            "NIOCore", "NIOPosix", "SystemBasics",
+            "NIOCore", "NIOPosix", "SystemBasics", "CXenControl", "Leases",
         ], settings: xenHeaders),
+    module(
+        "LeaseDevices", layer: "Adapters",
+        mayImport: ["AgentPorts", "AgentCore", "Leases", "PoolModel", "ServerEnvironment", "SystemBasics", "CLinuxFiles"]),
 ]
 
 let services: [Target] = [
@@ -212,6 +216,7 @@ let executables: [Target] = [
         dependencies: dependencies([
             "AgentPorts", "AgentCore", "AgentRuntime", "ConsoleStreams", "PeerNetworking", "APIServer", "APIClient", "OpenIDConnect",
             "PoolSetup", "ServerDoctor", "SimulationKit",
+            "LeaseDevices",
             "OpenSSLTransport", "WireFormat", "SQLiteStorage", "SimulatedHost", "XenAdapter", "VolumeStorage", "DiskImages",
             "ServerEnvironment", "PrometheusMetrics", "UsageRecords", "WebPages", "PoolModel", "PoolStateMachine", "NIOHTTP1",
             "RaftCore", "VMConfigFile", "APIDocuments", "CLinuxFiles", "ArgumentParser", "Logging", "NIOCore", "NIOPosix", "UnixSignals",

@@ -17,7 +17,7 @@ struct OVM: AsyncParsableCommand {
             PoolCommand.self, ServerCommand.self, VirtualMachineCommand.self, StorageCommand.self, DiskCommand.self, ISOCommand.self,
             TemplateCommand.self, RuleCommand.self, AccountCommand.self,
             GroupCommand.self, LoginCommand.self, LogoutCommand.self, TaskCommand.self, EventCommand.self, AgentCommand.self,
-            DoctorCommand.self, SimulateCommand.self, SimulatedHostCommand.self, ManualCommand.self,
+            LeaseHolderCommand.self, DoctorCommand.self, SimulateCommand.self, SimulatedHostCommand.self, ManualCommand.self,
         ])
 
     /// Runs the program. Wrong usage ends with status 2, as in shells.

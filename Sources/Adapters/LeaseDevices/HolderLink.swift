@@ -1,0 +1,57 @@
+import Glibc
+package import Leases
+import Synchronization
+import SystemBasics
+
+/// The agent's end of the socket to the holder. It connects again whenever the holder has restarted.
+package final class HolderLink: Sendable {
+    private struct State {
+        var descriptor: Int32?
+        var isClosed = false
+    }
+
+    /// Only the newest statuses wait for a slow reader.
+    package let statuses: AsyncStream<HolderStatus>
+    private let state = Mutex(State())
+
+    package init(folder: HolderFolder) {
+        let (statuses, continuation) = AsyncStream.makeStream(of: HolderStatus.self, bufferingPolicy: .bufferingNewest(64))
+        self.statuses = statuses
+        let isStarted = SystemThread.start(name: "ovm.holder") {
+            self.serve(folder) { continuation.yield($0) }
+            continuation.finish()
+        }
+        if !isStarted { continuation.finish() }
+    }
+
+    /// Never waits. The command is lost if no holder is connected.
+    package func tell(_ command: HolderCommand) {
+        let bytes = command.bytes
+        state.withLock { if let descriptor = $0.descriptor { HolderSocket.send(bytes, on: descriptor) } }
+    }
+
+    /// Ends the connection and `statuses`.
+    package func close() {
+        state.withLock { state in
+            state.isClosed = true
+            if let descriptor = state.descriptor { shutdown(descriptor, Int32(SHUT_RDWR)) }
+        }
+    }
+
+    private func serve(_ folder: HolderFolder, _ deliver: (HolderStatus) -> Void) {
+        var buffer = [UInt8](repeating: 0, count: HolderSocket.longestMessage)
+        while !state.withLock({ $0.isClosed }) {
+            if let descriptor = HolderSocket.connect(to: folder.socket) {
+                state.withLock { $0.descriptor = descriptor }
+                while !state.withLock({ $0.isClosed }), let bytes = HolderSocket.receive(on: descriptor, into: &buffer) {
+                    if let status = HolderStatus(bytes: bytes) { deliver(status) }
+                    var waiting = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+                    poll(&waiting, 1, -1)
+                }
+                state.withLock { $0.descriptor = nil }
+                Glibc.close(descriptor)
+            }
+            usleep(200_000)
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package import AgentPorts
+import CXenControl
+import Glibc
+package import Leases
+import PoolModel
+import ServerEnvironment
+
+/// A real server, for the lease holder: Xen's watchdog and pauses, the bar of nftables, and the reset.
+package final class XenHolderHost: HolderHost {
+    private var xen = ovm_xenctrl()
+    private let bar: StorageBar
+    private let writes = WriteInspector()
+    /// The reason why this server cannot protect machines, if the start has shown one.
+    package let obstacle: String?
+
+    /// - Parameter openPorts: the TCP ports that pass the bar.
+    package init(openPorts: [Int]) {
+        bar = StorageBar(openPorts: openPorts)
+        obstacle = Self.otherWatchdogUser().map { "\($0) uses Xen's watchdog. Switch it off." } ?? bar.prepare()
+    }
+
+    /// Xen has only two timers for Domain-0, and the holder takes them over by their numbers.
+    private static func otherWatchdogUser() -> String? {
+        for device in SystemFile.names(in: "/sys/class/watchdog", limit: 64) {
+            let folder = "/sys/class/watchdog/\(device)"
+            if SystemFile.text("\(folder)/identity") == "xen_wdt\n", SystemFile.text("\(folder)/state") == "active\n" {
+                return "The program that has opened /dev/\(device)"
+            }
+        }
+        let processes = SystemFile.names(in: "/proc", limit: 1 << 20).filter { Int($0) != nil }
+        return processes.contains { SystemFile.text("/proc/\($0)/comm") == "xenwatchdogd\n" } ? "xenwatchdogd" : nil
+    }
+
+    /// After a boot, Xen's kernel modules may come later than the holder.
+    private var isOpen: Bool { xen.handle != nil || ovm_xenctrl_open(&xen, "libxenctrl.so.\(XenLibraryNames.release)") }
+
+    package func read() -> (hasWatchdog: Bool, hasGuestNetwork: Bool) {
+        bar.coverNewDevices()
+        return (obstacle == nil && isOpen, Self.hasGuestNetwork())
+    }
+
+    package func perform(_ call: HostCall) -> HostAnswer {
+        guard isOpen else { return .failed }
+        switch call {
+        case .setTimer(let timer, let seconds): return setTimer(timer, seconds: seconds) ? .done : .failed
+        case .stopTimer(let timer): return ovm_xenctrl_watchdog(&xen, timer, 0) >= 0 || errno == EINVAL ? .done : .failed
+        case .listDomains: return domains().map { .domains($0) } ?? .failed
+        case .pause(let domain):
+            writes.discardFinding()
+            return ovm_xenctrl_pause(&xen, domain) == 0 ? .done : .failed
+        case .unpause(let domain): return ovm_xenctrl_unpause(&xen, domain) == 0 ? .done : .failed
+        case .setBar(let isOn): return bar.set(isOn) ? .done : .failed
+        case .findUnfinishedWrites: return domains().map { .writes(writes.find(of: $0.filter { !$0.canRun }.map(\.domain))) } ?? .failed
+        case .stopStorageJobs: return .failed
+        case .reboot:
+            // reboot(2) would first shut all devices down, and wait for the storage.
+            let trigger = open("/proc/sysrq-trigger", O_WRONLY | O_CLOEXEC)
+            defer { close(trigger) }
+            return write(trigger, "b", 1) == 1 ? .done : .failed
+        }
+    }
+
+    private func setTimer(_ timer: UInt32, seconds: UInt32) -> Bool {
+        guard obstacle == nil else { return false }
+        if ovm_xenctrl_watchdog(&xen, timer, seconds) >= 0 { return true }
+        // Xen gives out the lowest free number.
+        return (1...timer).contains { _ in ovm_xenctrl_watchdog(&xen, 0, seconds) == timer }
+    }
+
+    private func domains() -> [HeldDomain]? {
+        var all: [HeldDomain] = []
+        var part = [ovm_held_domain](repeating: ovm_held_domain(), count: Int(ovm_domains_of_list))
+        while true {
+            let count = Int(ovm_xenctrl_list(&xen, (all.last?.domain ?? 0) + 1, &part))
+            guard count >= 0 else { return nil }
+            all += part[..<count].map {
+                HeldDomain(domain: $0.number, uuid: UniqueIdentifier(high: $0.uuid_high, low: $0.uuid_low), canRun: $0.can_run)
+            }
+            if count < part.count { return all }
+        }
+    }
+
+    /// Looks at the ports of Linux bridges that lead out of the server.
+    static func hasGuestNetwork(folder: String = "/sys/class/net") -> Bool {
+        let uplinks = SystemFile.names(in: folder, limit: 65_536).filter {
+            !StorageBar.isGuestDevice($0) && SystemFile.exists("\(folder)/\($0)/brport")
+        }
+        return uplinks.isEmpty || uplinks.contains { SystemFile.text("\(folder)/\($0)/carrier") == "1\n" }
+    }
+}

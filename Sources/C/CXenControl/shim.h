@@ -1,0 +1,71 @@
+/* The hypercalls of the lease holder, through Xen's libxenctrl. They need neither xenstored nor a lock of libxl.
+ *
+ * The library is loaded at run time, by the name that belongs to these headers. The wrappers decide nothing.
+ */
+#pragma once
+
+#pragma clang module import SwiftGlibc
+
+#include <dlfcn.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define __XEN_TOOLS__ 1
+#include <xenctrl.h>
+
+typedef struct ovm_xenctrl {
+    xc_interface *_Nullable handle;
+    __typeof__(xc_watchdog) *_Nullable watchdog;
+    __typeof__(xc_domain_pause) *_Nullable pause;
+    __typeof__(xc_domain_unpause) *_Nullable unpause;
+    __typeof__(xc_domain_getinfolist) *_Nullable list;
+} ovm_xenctrl;
+
+typedef struct ovm_held_domain {
+    uint32_t number;
+    bool can_run;
+    uint64_t uuid_high, uuid_low;
+} ovm_held_domain;
+
+/* The library's own logger writes to standard error, which can block. */
+static inline void ovm_log_nothing(xentoollog_logger *logger, xentoollog_level level, int code, const char *source, const char *format,
+                                   va_list arguments) {}
+
+/* False if the library or Xen is missing. */
+static inline bool ovm_xenctrl_open(ovm_xenctrl *_Nonnull xen, const char *_Nonnull name) {
+    static xentoollog_logger silent = {.vmessage = ovm_log_nothing};
+    void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);
+    if (library == NULL) return false;
+    __typeof__(xc_interface_open) *open_interface = dlsym(library, "xc_interface_open");
+    xen->watchdog = dlsym(library, "xc_watchdog");
+    xen->pause = dlsym(library, "xc_domain_pause");
+    xen->unpause = dlsym(library, "xc_domain_unpause");
+    xen->list = dlsym(library, "xc_domain_getinfolist");
+    if (open_interface && xen->watchdog && xen->pause && xen->unpause && xen->list) xen->handle = open_interface(&silent, &silent, 0);
+    return xen->handle != NULL;
+}
+
+/* Timer 0 makes a new timer, and returns its number. 0 seconds free a timer. Negative after a failure. */
+static inline int ovm_xenctrl_watchdog(const ovm_xenctrl *_Nonnull xen, uint32_t timer, uint32_t seconds) {
+    return xen->watchdog(xen->handle, timer, seconds);
+}
+static inline int ovm_xenctrl_pause(const ovm_xenctrl *_Nonnull xen, uint32_t domain) { return xen->pause(xen->handle, domain); }
+static inline int ovm_xenctrl_unpause(const ovm_xenctrl *_Nonnull xen, uint32_t domain) { return xen->unpause(xen->handle, domain); }
+
+enum { ovm_domains_of_list = 64 };
+
+/* Lists up to `ovm_domains_of_list` domains, from the number `first` on. Returns their count, or a negative number. */
+static inline int ovm_xenctrl_list(const ovm_xenctrl *_Nonnull xen, uint32_t first, ovm_held_domain *_Nonnull domains) {
+    xc_domaininfo_t found[ovm_domains_of_list];
+    int count = xen->list(xen->handle, first, ovm_domains_of_list, found);
+    for (int i = 0; i < count; i++) {
+        uint64_t words[2];
+        memcpy(words, found[i].handle, sizeof words);
+        domains[i] = (ovm_held_domain){
+            found[i].domain, !(found[i].flags & (XEN_DOMINF_paused | XEN_DOMINF_dying)), __builtin_bswap64(words[0]),
+            __builtin_bswap64(words[1])};
+    }
+    return count;
+}
