@@ -10,18 +10,17 @@ package final class HolderLink: Sendable {
         var isClosed = false
     }
 
-    /// Only the newest statuses wait for a slow reader.
-    package let statuses: AsyncStream<HolderStatus>
+    private let folder: HolderFolder
     private let state = Mutex(State())
 
-    package init(folder: HolderFolder) {
+    package init(folder: HolderFolder) { self.folder = folder }
+
+    /// Connects, until the reader is cancelled. Call this once. Only the newest statuses wait for a slow reader.
+    package func statuses() -> AsyncStream<HolderStatus> {
         let (statuses, continuation) = AsyncStream.makeStream(of: HolderStatus.self, bufferingPolicy: .bufferingNewest(64))
-        self.statuses = statuses
-        let isStarted = SystemThread.start(name: "ovm.holder") {
-            self.serve(folder) { continuation.yield($0) }
-            continuation.finish()
-        }
-        if !isStarted { continuation.finish() }
+        continuation.onTermination = { _ in self.close() }
+        if !SystemThread.start(name: "ovm.holder", { self.serve { continuation.yield($0) } }) { continuation.finish() }
+        return statuses
     }
 
     /// Never waits. The command is lost if no holder is connected.
@@ -30,15 +29,14 @@ package final class HolderLink: Sendable {
         state.withLock { if let descriptor = $0.descriptor { HolderSocket.send(bytes, on: descriptor) } }
     }
 
-    /// Ends the connection and `statuses`.
-    package func close() {
+    private func close() {
         state.withLock { state in
             state.isClosed = true
             if let descriptor = state.descriptor { shutdown(descriptor, Int32(SHUT_RDWR)) }
         }
     }
 
-    private func serve(_ folder: HolderFolder, _ deliver: (HolderStatus) -> Void) {
+    private func serve(_ deliver: (HolderStatus) -> Void) {
         var buffer = [UInt8](repeating: 0, count: HolderSocket.longestMessage)
         while !state.withLock({ $0.isClosed }) {
             if let descriptor = HolderSocket.connect(to: folder.socket) {

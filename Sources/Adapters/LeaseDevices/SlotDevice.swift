@@ -60,7 +60,8 @@ package struct SlotDevice: Sendable {
     private func claim(_ area: SlotArea, at place: SlotPlace, for pool: PoolID) throws(SlotFault) {
         switch place {
         case .repository:
-            guard try area.pool() != nil || Self.isZero(area.read(SlotLayout.size, at: 0)[...]) else { throw .foreignData }
+            let bytes = try area.read(SlotLayout.size, at: 0)[...]
+            guard SlotLayout.pool(ofLabel: bytes.prefix(SlotLayout.blockSize)) != nil || Self.isZero(bytes) else { throw .foreignData }
             if area.size < SlotLayout.size, ftruncate(area.descriptor, SlotLayout.size) != 0 { throw .system(code: errno) }
         case .device(let path, _):
             // This fails for a device that is mounted, or that a guest of this server uses.

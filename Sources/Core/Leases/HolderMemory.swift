@@ -11,7 +11,7 @@ package struct HolderMemory: Hashable, Sendable {
     var configuration: HolderConfiguration?
     /// Nil if the lease has ended.
     var leaseEnd: LeaseTime?
-    /// Whether the lease may still rest on former terms.
+    /// Whether the lease may still rest on former terms, or on RELEASED.
     var hasOldLease = false
     /// No answer renews the lease for this session or an earlier one.
     var ended: SessionNumber?

@@ -3,7 +3,7 @@ package import PoolModel
 /// The part of the pool's state that a holder needs. The holder ignores one with a lower `asOf` than it has, in the same generation.
 package struct HolderConfiguration: Hashable, Sendable {
     package var owner: SlotOwner
-    /// The applied index of the state from which this was made. The beats carry it as their log index.
+    /// The applied index of the state from which this was made.
     package var asOf: LogIndex
     /// The server's session in that state.
     package var session: SessionNumber
@@ -19,10 +19,12 @@ package struct HolderConfiguration: Hashable, Sendable {
     package var hasStorageJobs: Bool
     /// The session that FENCED has closed in this boot, if there is one.
     package var fenced: SessionNumber?
+    /// An index that the log on the server's disk has reached. The beats carry it.
+    package var logIndex: LogIndex
 
     package init(
         owner: SlotOwner, asOf: LogIndex, session: SessionNumber, terms: LeaseTerms?, slot: Int?, needsLease: Bool,
-        unprotected: [UniqueIdentifier] = [], hasStorageJobs: Bool = false, fenced: SessionNumber? = nil
+        unprotected: [UniqueIdentifier] = [], hasStorageJobs: Bool = false, fenced: SessionNumber? = nil, logIndex: LogIndex = .zero
     ) {
         self.owner = owner
         self.asOf = asOf
@@ -33,6 +35,7 @@ package struct HolderConfiguration: Hashable, Sendable {
         self.unprotected = unprotected
         self.hasStorageJobs = hasStorageJobs
         self.fenced = fenced
+        self.logIndex = logIndex
     }
 }
 
@@ -46,11 +49,9 @@ package struct HolderCommand: Hashable, Sendable {
         case check
         /// Freeze, and never thaw in this session. It has the effect of an order.
         case end(SessionNumber)
-        /// This run of the agent has committed RELEASED, and the pool does not fence the server before its next HELLO. The lease then
-        /// lasts until `opening`.
+        /// This run of the agent has committed RELEASED, and the pool has taken the confirmation of its machines back. The holder
+        /// renews the lease itself, until it learns of the next session.
         case released(SessionNumber)
-        /// Ends `released`. The agent sends HELLO only after a status without `isReleased`.
-        case opening
     }
 
     package let number: UInt64
@@ -117,7 +118,6 @@ extension HolderCommand {
         case .released(let session):
             writer.add(4)
             writer.add(session)
-        case .opening: writer.add(5)
         }
         return writer.bytes
     }
@@ -126,13 +126,12 @@ extension HolderCommand {
     package init?(bytes: [UInt8]) {
         var reader = WordReader(bytes[...])
         number = reader.word()
-        switch reader.number(upTo: 5) {
+        switch reader.number(upTo: 4) {
         case 0: kind = .configure(reader.configuration())
         case 1: kind = .answer(session: reader.session(), terms: reader.word(), stamp: reader.time())
         case 2: kind = .check
         case 3: kind = .end(reader.session())
-        case 4: kind = .released(reader.session())
-        default: kind = .opening
+        default: kind = .released(reader.session())
         }
         guard reader.isSound else { return nil }
     }
@@ -184,6 +183,7 @@ extension WordWriter {
         for uuid in configuration.unprotected { add(uuid) }
         add(configuration.hasStorageJobs)
         add(optional: configuration.fenced) { $0.add($1) }
+        add(configuration.logIndex)
     }
 }
 
@@ -192,6 +192,6 @@ extension WordReader {
         HolderConfiguration(
             owner: owner(), asOf: index(), session: session(), terms: optional { $0.terms() },
             slot: optional { $0.number(upTo: PoolLimits.servers - 1) }, needsLease: flag(), unprotected: list { $0.identifier() },
-            hasStorageJobs: flag(), fenced: optional { $0.session() })
+            hasStorageJobs: flag(), fenced: optional { $0.session() }, logIndex: index())
     }
 }

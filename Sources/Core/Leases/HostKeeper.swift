@@ -194,7 +194,10 @@ struct HostKeeper: Sendable {
         case (.listDomains, .domains(let domains)): listed(domains, &memory)
         case (.pause(let domain), _):
             // A domain that has gone, or is dying, may refuse the pause.
-            guard answer == .done || protected?.contains(where: { $0.domain == domain && !$0.canRun }) == true else { return protected = nil }
+            guard answer == .done || protected?.contains(where: { $0.domain == domain && !$0.canRun }) == true else {
+                protected = nil
+                return
+            }
             let count = memory.pauses(of: domain) + 1
             memory.pauses.removeAll { $0.domain == domain }
             memory.pauses.append(HolderMemory.Pauses(domain: domain, count: count))
@@ -216,7 +219,10 @@ struct HostKeeper: Sendable {
 
     private mutating func listed(_ domains: [HeldDomain], _ memory: inout HolderMemory) {
         // The list may be older than the end of the lease, and lack a domain that the agent has started since.
-        guard !isListOutdated else { return isListOutdated = false }
+        guard !isListOutdated else {
+            isListOutdated = false
+            return
+        }
         let unprotected = Set(memory.configuration?.unprotected ?? [])
         protected = domains.filter { !unprotected.contains($0.uuid) }
         // A domain that can run has lost the holder's pauses.

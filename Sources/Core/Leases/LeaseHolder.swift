@@ -114,9 +114,6 @@ package struct LeaseHolder: Sendable {
         case .released(let released):
             if released == session { memory.isReleased = true }
             renewWithoutMaster(now)
-        case .opening:
-            renewWithoutMaster(now)
-            memory.isReleased = false
         }
     }
 
@@ -130,7 +127,7 @@ package struct LeaseHolder: Sendable {
             return
         }
         memory.configuration = new
-        if new.session != old?.session { memory.isReleased = false }
+        if new.session != old?.session, memory.isReleased { (memory.isReleased, memory.hasOldLease) = (false, memory.leaseEnd != nil) }
         if new.terms != old?.terms || new.owner != old?.owner {
             digest = new.terms?.digest
             lastBeat = nil
@@ -171,8 +168,9 @@ package struct LeaseHolder: Sendable {
         }
         memory.beatCounter &+= 1
         let beat = Beat(
-            owner: configuration.owner, session: max(session, memory.ended ?? .none), boot: boot, counter: memory.beatCounter, terms: digest,
-            logIndex: configuration.asOf, isEnded: hasEnded, hasGuestNetwork: hasGuestNetwork)
+            owner: configuration.owner, session: max(session, memory.ended ?? .none), boot: boot, counter: memory.beatCounter,
+            terms: digest,
+            logIndex: configuration.logIndex, isEnded: hasEnded, hasGuestNetwork: hasGuestNetwork)
         writing = (beat, now)
         return .beat(beat, place: place, slot: slot)
     }

@@ -137,7 +137,9 @@ package struct SlotOrder: Hashable, Sendable {
 
     /// Nil for an empty, torn or foreign block. To miss an order is safe: the master then waits for the end of the lease.
     package init?(block bytes: ArraySlice<UInt8>) {
-        let order = SlotLayout.value(of: bytes, kind: .order) { SlotOrder(owner: $0.owner(), session: $0.session(), isDeclaredDead: $0.flag()) }
+        let order = SlotLayout.value(of: bytes, kind: .order) {
+            SlotOrder(owner: $0.owner(), session: $0.session(), isDeclaredDead: $0.flag())
+        }
         guard let order else { return nil }
         self = order
     }

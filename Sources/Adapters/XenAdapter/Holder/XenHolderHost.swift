@@ -1,4 +1,4 @@
-package import AgentPorts
+import AgentPorts
 import CXenControl
 import Glibc
 package import Leases

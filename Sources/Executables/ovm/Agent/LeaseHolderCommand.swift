@@ -59,7 +59,8 @@ struct LeaseHolderCommand: AsyncParsableCommand {
         let configuration = try AgentConfiguration(directory)
         let server = try server(configuration, directory, logger)
         let process = try HolderProcess(
-            host: server.host, slots: server.slots, folder: HolderFolder(directory, hypervisor: configuration.hypervisor), boot: server.boot,
+            host: server.host, slots: server.slots, folder: HolderFolder(directory, hypervisor: configuration.hypervisor),
+            boot: server.boot,
             inbox: inbox, log: { logger.notice("\($0)") })
         ServiceManager.reportReady()
         process.run()
