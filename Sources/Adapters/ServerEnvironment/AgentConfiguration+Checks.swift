@@ -38,6 +38,7 @@ extension AgentConfiguration {
             return "`storageMebibytesPerSecond` must be 1 to 1000000"
         }
         if let shutdownSeconds, !(1...1_200).contains(shutdownSeconds) { return "`shutdownSeconds` must be 1 to 1200" }
+        if let evacuationSeconds, !(0...1_200).contains(evacuationSeconds) { return "`evacuationSeconds` must be 0 to 1200" }
         return peerFault ?? timingFault ?? storageFault
     }
 

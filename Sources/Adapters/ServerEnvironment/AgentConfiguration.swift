@@ -35,6 +35,8 @@ package struct AgentConfiguration: Codable, Hashable, Sendable {
     package var storageMebibytesPerSecond: Int?
     /// The time for the guests of one start order when the server goes down, in seconds, 1 to 1,200. If absent, it is 180.
     package var shutdownSeconds: Int?
+    /// The time for which machines migrate away when the server goes down, in seconds, 0 to 1,200. If absent, it is 300.
+    package var evacuationSeconds: Int?
     /// The generation of the pool. If absent, the pool was never started again on one server (`ovm pool recover`).
     package var generation: UInt64?
     /// New addresses of other servers as `HOST:PORT`, by their numbers (`ovm agent set-address --peer`). The agent tries them too.

@@ -85,6 +85,7 @@ extension WireCommand {
         case .observed(let machine, let server, let session, let epoch, let observation):
             .observed(WireObserved(machine, server, session, epoch, observation))
         case .cancelTask(let task): .cancelTask(task.number)
+        case .maintain(let command): .maintain(WireMaintain(command))
         case .createRule(let definition): .createRule(WireCreateRule(definition))
         case .createAccount(let definition): .createCredential(WireCredential(definition))
         case .createGroup(let definition): .createGroup(WireCreateGroup(definition))
@@ -158,6 +159,7 @@ extension WireCommand {
                 VirtualMachineID(wire.machine), server: try WireField.server(wire.server, "observed.server"),
                 session: SessionNumber(wire.session), epoch: PlacementEpoch(wire.epoch), try wire.observationModel())
         case .cancelTask(let task): return .cancelTask(TaskID(task))
+        case .maintain(let wire): return .maintain(try wire.model())
         case .createRule(let wire): return .createRule(try wire.model())
         case .rotateAuthority: return .rotateAuthority
         case .alerts(let wire): return .alerts(try wire.model())

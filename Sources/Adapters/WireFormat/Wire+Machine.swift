@@ -160,6 +160,7 @@ extension WirePendingOperation {
         self.init()
         if let task = order.task { self.task = task.number }
         isWaiting = order.isWaiting
+        if let awaited = order.thenAwaited { thenAwaited = WireAwaitedStart(awaited) }
         switch order.action {
         case .start: start = true
         case .stop(let mode, let savedState):
@@ -182,7 +183,9 @@ extension WirePendingOperation {
     fileprivate func model() throws(WireError) -> PendingOperation {
         let action = try actionModel()
         if !hasTask { guard case .stop = action else { throw .unknown("order.task") } }
-        return PendingOperation(action, task: hasTask ? TaskID(task) : nil, isWaiting: isWaiting)
+        var order = PendingOperation(action, task: hasTask ? TaskID(task) : nil, isWaiting: isWaiting)
+        if hasThenAwaited { order.thenAwaited = try thenAwaited.model() }
+        return order
     }
 
     private func actionModel() throws(WireError) -> MachineAction {

@@ -41,6 +41,7 @@ extension WirePoolStateSnapshot {
         groups = parts.groups.map { WireGroupState($0) }
         tasks = parts.tasks.map { WireTaskState($0) }
         endedTasks = parts.endedTasks.map(\.number)
+        maintenanceJobs = parts.maintenanceJobs.map { WireMaintenanceJob($0) }
         events = parts.events.map { WireEventState($0) }
         eventsDroppedUpTo = parts.eventsDroppedUpTo.number
         tagEventsDroppedUpTo = parts.tagEventsDroppedUpTo.number
@@ -84,6 +85,7 @@ extension WirePoolStateSnapshot {
         parts.groups = try groups.converted { (wire) throws(WireError) in try wire.model() }
         parts.tasks = try tasks.converted { (wire) throws(WireError) in try wire.model() }
         parts.endedTasks = endedTasks.map(TaskID.init)
+        parts.maintenanceJobs = try maintenanceJobs.converted { (wire) throws(WireError) in try wire.model() }
         parts.events = try events.converted { (wire) throws(WireError) in try wire.model() }
         parts.eventsDroppedUpTo = LogIndex(eventsDroppedUpTo)
         parts.tagEventsDroppedUpTo = LogIndex(tagEventsDroppedUpTo)
@@ -115,6 +117,7 @@ extension WireServerState {
         agentVersion = state.agentVersion
         isReachable = state.isReachable
         isInMaintenance = state.isInMaintenance
+        if state.maintenance != ServerMaintenance() { maintenance = WireServerMaintenance(state.maintenance) }
         isRemoved = state.isRemoved
         unmanagedDomains = state.unmanagedDomains.map { WireUnmanagedDomain($0) }
         joinedAtMilliseconds = state.joinedAt.milliseconds
@@ -135,6 +138,7 @@ extension WireServerState {
         state.agentVersion = agentVersion
         state.isReachable = isReachable
         state.isInMaintenance = isInMaintenance
+        state.maintenance = try maintenance.model()
         state.isRemoved = isRemoved
         state.unmanagedDomains = unmanagedDomains.map(\.model)
         state.joinedAt = PoolTime(milliseconds: joinedAtMilliseconds)
@@ -182,6 +186,8 @@ extension WireTaskState {
         case .repository(let id): repository = id.number
         case .volume(let id): volume = id.number
         case .template(let id): template = id.number
+        case .server(let id): server = id.number
+        case .pool: pool = true
         }
         machineName = task.subjectName
         if let known = task.owners { owners = WireOwners(known) }
@@ -208,6 +214,8 @@ extension WireTaskState {
         case .repository(let id): .repository(RepositoryID(id))
         case .volume(let id): .volume(VolumeID(id))
         case .template(let id): .template(TemplateID(id))
+        case .server(let id): .server(ServerID(id))
+        case .pool: .pool
         case nil: .machine(VirtualMachineID(machine))
         }
     }

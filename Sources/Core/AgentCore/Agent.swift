@@ -30,6 +30,7 @@ package struct Agent: Sendable {
     var digests = DigestComparison()
     var progress = ProgressKeeper()
     var disk = DiskWatch()
+    var power = PowerKeeper()
     var clocks = MemberClocks()
     var relays = RelayTable()
     var unreadable: UnreadableEntry?
@@ -176,6 +177,7 @@ package struct Agent: Sendable {
         case .domainRestorerRead(let restorer): domainRestorerRead(restorer, &effects)
         case .authorityMade(let authority): authorityMade(authority, &effects)
         case .transferMastership(let target): drive(.transferLeadership(target: target), &effects)
+        case .power(let input): power.take(input, at: now.monotonic)
         case .stop: beginStop(&effects)
         }
     }
@@ -201,6 +203,7 @@ package struct Agent: Sendable {
         keepMasterDuties(&effects)
         keepStarts()
         reconciler.keepListing(at: now.monotonic, every: settings.listInterval, &effects)
+        keepPower(&effects)
         keepStopping(&effects)
         if peers.dropOldLists(state, leader: raft.status.leader, at: now.monotonic) { refreshPeers(&effects) }
         askForMembers(&effects)
@@ -235,6 +238,7 @@ package struct Agent: Sendable {
         destroyGivenAway(&effects)
         var missing = sessionReports(&effects)
         guard !isHalted else { return [] }
+        missing += maintenanceReports()
         missing += masterReports() + storageReports(&effects)
         guard let domains = reconciler.list.domains, let own = session.number, !session.isReleasing,
             state.servers[identity.server]?.session == own

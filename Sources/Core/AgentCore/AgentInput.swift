@@ -83,6 +83,7 @@ package enum AgentInput: Sendable {
     indirect case authorityMade(PoolAuthority)
     /// Hand leadership over to `target`. If that is nil, the best follower takes over.
     case transferMastership(target: ServerID?)
+    case power(PowerInput)
     /// Stop gracefully: hand leadership over, release the session, and leave the domains running.
     case stop
 }
@@ -185,6 +186,8 @@ package enum AgentEffect: Sendable {
     case applied(LogIndex)
     /// The master, the term or this server's role has changed.
     case mastershipChanged(MastershipStatus)
+    /// Begin an orderly reboot of this server. Give `.power(.rebootFailed)` if that fails.
+    case rebootServer
     /// Send GOODBYE to all peers. A connection that closes after that is no sign of a crash.
     case goodbye
     /// A message for the agent's log.

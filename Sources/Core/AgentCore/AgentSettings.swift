@@ -79,6 +79,8 @@ package struct AgentSettings: Hashable, Sendable {
     package var membersTimeout: Duration = .seconds(60)
     /// The time without a leader after which a server reports that, with the commands that help.
     package var isolationReport: Duration = .seconds(300)
+    /// The time for which machines migrate away when the server shuts down.
+    package var evacuationTime = PowerKeeper.standardEvacuation
     /// The time after which a stopping agent ends, even if the stop is not complete.
     package var stopTimeout: Duration = .seconds(5)
 

@@ -22,6 +22,7 @@ struct MasterDuties: Sendable {
     var isPeerListDue = true
     var isRepositoryListDue = true
     var starts = StartSchedule()
+    var maintenance = MaintenanceDriver()
 
     mutating func mastershipChanged(at instant: MonotonicInstant) {
         isMembershipChanging = false

@@ -6,6 +6,9 @@ struct MissingReport: Sendable {
     enum Subject: Hashable, Sendable {
         case session
         case unmanagedDomains
+        case power
+        /// The next step of a maintenance job.
+        case job(TaskID)
         case machine(VirtualMachineID, PlacementEpoch)
         case storage(TaskID)
         case reachability(ServerID)

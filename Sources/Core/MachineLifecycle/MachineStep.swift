@@ -118,6 +118,7 @@ package struct MachineStep: Sendable {
     /// Ends the placement: its domain is gone.
     mutating func endPlacement(_ phase: MachinePhase, task state: PoolTaskState, cause: Message) {
         leave()
+        if let awaited = machine.placement?.order?.thenAwaited { machine.awaitedStart = awaited }
         endTask(state, cause: cause)
         machine.phase = phase
         explain(cause)

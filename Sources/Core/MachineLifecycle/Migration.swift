@@ -58,6 +58,13 @@ extension VirtualMachine {
         return step
     }
 
+    /// Ends the attempt, because the task that has begun it was cancelled.
+    package func migrationCancelled(_ servers: ServerDirectory) -> MachineStep {
+        var step = MachineStep(self, servers)
+        step.giveUpMigration(.cancelled, cause: .taskWasCancelled)
+        return step
+    }
+
     // MARK: The source
 
     /// Sends the running guest, once for each task.

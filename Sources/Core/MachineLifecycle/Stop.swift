@@ -8,6 +8,7 @@ extension VirtualMachine {
     ) throws(Refused) -> (step: MachineStep, task: TaskID) {
         var step = MachineStep(self, servers)
         step.machine.awaitedStart = nil
+        if placement?.order?.thenAwaited != nil { step.machine.placement?.order?.thenAwaited = nil }
         switch phase {
         case .off:
             // Nothing runs after an error, so only the status changes.
@@ -28,6 +29,16 @@ extension VirtualMachine {
             step.note(.machineStopping, mode.announcement(of: .stop, name, on: step.server.name))
         }
         return (step, task)
+    }
+
+    /// Shuts a running machine down, because its server goes down. The pool starts it again as soon as a server can take it.
+    package func stopUntilRestart(_ awaited: AwaitedStart, task: TaskID, _ servers: ServerDirectory) -> MachineStep {
+        var step = MachineStep(self, servers)
+        let mode = ShutdownMode.askThenDestroy(after: PoolLimits.restartTimeout)
+        step.order(.stop(mode, savedState: nil), .stop, task)
+        step.machine.placement?.order?.thenAwaited = awaited
+        step.note(.machineStopping, mode.announcement(of: .stop, name, on: step.server.name))
+        return step
     }
 
     package func reboot(_ mode: ShutdownMode, task: TaskID, _ servers: ServerDirectory) -> MachineStep {

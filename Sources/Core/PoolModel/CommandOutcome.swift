@@ -53,6 +53,8 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
     case serverNotFound = "server-not-found"
     case serverNameTaken = "server-name-taken"
     case serverInUse = "server-in-use"
+    /// An evacuation, a return or a rolling reboot cannot begin now.
+    case maintenanceRefused = "maintenance-refused"
     case serverStorageChanged = "server-storage-changed"
     case tooManyServers = "too-many-servers"
     case tokenNotFound = "token-not-found"
@@ -131,6 +133,7 @@ package enum PoolRefusalType: String, Hashable, Sendable, CaseIterable {
             .groupNotFound, .repositoryNotFound, .volumeNotFound, .templateNotFound:
             .notFound
         case .notAllowed, .administratorNeeded, .tokenExpired, .tokenUsed, .tokenSecretWrong: .forbidden
+        case .maintenanceRefused: .conflict
         case .invalidValue: .invalid
         case .changedMeanwhile: .preconditionFailed
         case .tooManyRequests, .tooManyServers, .tooManyTokens, .tooManyMachines, .tooManyTags, .tooManyRules, .tooManyAccounts,

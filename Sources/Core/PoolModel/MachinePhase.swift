@@ -78,6 +78,8 @@ package struct PendingOperation: Hashable, Sendable {
     package let task: TaskID?
     /// Whether the server was unreachable when the request came, and still is.
     package var isWaiting: Bool
+    /// The automatic start that follows a stop, if the pool stops the machine because its server goes down.
+    package var thenAwaited: AwaitedStart?
 
     package init(_ action: MachineAction, task: TaskID?, isWaiting: Bool = false) {
         self.action = action

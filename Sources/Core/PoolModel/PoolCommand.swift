@@ -12,6 +12,8 @@ package indirect enum PoolCommand: Hashable, Sendable {
     case changeSettings(PoolSettingsChange)
     /// Cancels a task that has not ended. Refused if the operation cannot be undone.
     case cancelTask(TaskID)
+    /// Evacuates, shuts down or reboots servers.
+    case maintain(MaintenanceCommand)
 
     // MARK: Requests about one object
 

@@ -126,6 +126,12 @@ package enum PoolEventKind: String, Hashable, Sendable, CaseIterable {
     case sessionBlocked = "session-blocked"
     case maintenanceOn = "maintenance-on"
     case maintenanceOff = "maintenance-off"
+    case maintenanceTaskBegan = "maintenance-task-began"
+    /// An evacuation, a return, a rolling reboot or a list of migrations has ended.
+    case maintenanceTaskEnded = "maintenance-task-ended"
+    /// The server is shutting down, or was ordered to reboot.
+    case serverGoingDown = "server-going-down"
+    case poolRebooting = "pool-rebooting"
     case machineCreated = "vm-created"
     case machineChanged = "vm-changed"
     case machineDeleted = "vm-deleted"

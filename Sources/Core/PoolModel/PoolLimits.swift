@@ -118,6 +118,10 @@ package enum PoolLimits {
     package static let storedMessageDepth = 24
     /// The leftovers of one machine's migrations that their servers have not deleted yet.
     package static let leftovers = 8
+    /// The simultaneous migrations of an evacuation or a return.
+    package static let migrationsOfJob = 2
+    /// The time that a guest has to shut down before a shutdown or a reboot of its server.
+    package static let restartTimeout: Duration = .seconds(180)
     /// The places in the sequence of automatic starts.
     package static let startOrders = 0...9
     /// The time from an automatic start until the next order begins, in whole seconds.

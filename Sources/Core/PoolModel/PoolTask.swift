@@ -23,6 +23,14 @@ package enum PoolTaskKind: String, Hashable, Sendable, CaseIterable {
     case deleteDisks = "delete-disks"
     case createTemplate = "create-template"
     case deleteTemplate = "delete-template"
+    /// Migrates all virtual machines away from a server.
+    case evacuate
+    /// Migrates the evacuated machines back to their server.
+    case bringBack = "return"
+    /// Empties a server that is shutting down.
+    case shutDownServer = "shut-down-server"
+    case rebootPool = "reboot-pool"
+    case balance
 }
 
 /// The object that a task is about. It may have been deleted since.
@@ -31,6 +39,8 @@ package enum TaskSubject: Hashable, Sendable {
     case repository(RepositoryID)
     case volume(VolumeID)
     case template(TemplateID)
+    case server(ServerID)
+    case pool
 }
 
 /// The account and the group to which an object belongs, or belonged when it was deleted.

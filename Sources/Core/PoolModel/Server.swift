@@ -25,6 +25,7 @@ package struct Server: Hashable, Sendable {
     package var agentVersion = ""
     package var isReachable = true
     package var isInMaintenance = false
+    package var maintenance = ServerMaintenance()
     /// The unmanaged domains that the server reported last, sorted by machine. The list is kept while the server is unreachable.
     package var unmanagedDomains: [UnmanagedDomain] = []
     /// Whether the server was removed. The pool keeps the name and number of a removed server, so that it never reuses the number and can

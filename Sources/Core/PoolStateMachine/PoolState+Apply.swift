@@ -60,6 +60,7 @@ extension PoolState {
         case .server(let server, .fence(let session)): try LeaseCommands.requestFence(of: server, session, &self)
         case .server(let server, .rename(let name)): try rename(try serverTable.number(of: server), to: name)
         case .server(let server, .remove): try remove(try serverTable.number(of: server))
+        case .maintain(let command): try carryOut(command)
         case .hello(let hello): try openSession(hello)
         case .released(let server, let session): try release(server, session)
         case .sessionBlocked(let server, let session, let blockedReason): try blockSession(server, session, blockedReason)
@@ -158,6 +159,7 @@ extension PoolState {
         case .machine(_, .openConsole): nil
         case .machine(let machine, _): self.machine(machine)?.changedAt
         case .server(let server, _): member(server)?.changedAt
+        case .maintain(.evacuate(let server)), .maintain(.bringBack(let server)): member(server)?.changedAt
         case .changeSettings: pool == nil ? nil : settings.changedAt
         case .cancelTask(let task): tasks[task]?.changedAt
         case .rule(.numbered(let rule), _): rules[rule]?.changedAt

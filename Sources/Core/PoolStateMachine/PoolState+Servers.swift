@@ -148,7 +148,8 @@ extension PoolState {
     }
 
     mutating func changeMaintenance(_ id: ServerID, _ isOn: Bool) throws(Refused) -> CommandResult {
-        if try serverTable.changeMaintenance(id, isOn, machines, &context) { storage.assignWaitingJobs(surroundings, &context) }
+        try endJob(of: try serverTable.activeServer(id).id, contradicting: isOn)
+        setMaintenance(isOn, of: id)
         return .none
     }
 

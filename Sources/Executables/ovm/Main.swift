@@ -41,7 +41,7 @@ struct PoolCommand: AsyncParsableCommand {
         subcommands: [
             PoolBootstrapCommand.self, PoolJoinCommand.self, PoolRecoverCommand.self, PoolTokenCommand.self,
             PoolAuthorityCommand.self, PoolCertificateCommand.self, PoolStatusCommand.self, PoolMasterCommand.self,
-            PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
+            PoolRebootCommand.self, PoolMetricsCommand.self, PoolSettingsCommand.self, PoolSetCommand.self,
             PoolShowCommand.self, PoolDiffCommand.self, PoolDemoCommand.self,
         ])
 }

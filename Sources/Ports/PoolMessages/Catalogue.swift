@@ -6,7 +6,8 @@ package enum Catalogue {
     package static let texts: [String: String] = Dictionary(
         uniqueKeysWithValues: [
             CapacityWords.all,
-            AccountWords.all, AgentWords.all, AlertWords.all, MachineWords.all, MigrationWords.all, PlacementWords.all, PoolWords.all,
+            AccountWords.all, AgentWords.all, AlertWords.all, MachineWords.all, MaintenanceWords.all, MigrationWords.all,
+            PlacementWords.all, PoolWords.all,
             ProtectionWords.all, RuleWords.all,
             ServerWords.all, StorageWords.all,
         ].joined().map { ($0.key.code, $0.value) })

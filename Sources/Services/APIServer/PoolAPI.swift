@@ -58,6 +58,7 @@ package final class PoolAPI: Sendable {
         MachineActionHandlers.routes,
         MachineDraftHandlers.routes,
         MachineHandlers.routes,
+        MaintenanceHandlers.routes,
         MetricsHandlers.routes,
         MigrationHandlers.routes,
         PoolHandlers.routes,

@@ -270,7 +270,7 @@ extension PoolCommand {
     fileprivate var serverNames: [ServerName] {
         let references: [MemberReference] =
             switch self {
-            case .server(let server, _): [server]
+            case .server(let server, _), .maintain(.evacuate(let server)), .maintain(.bringBack(let server)): [server]
             case .createMachine(let definition): definition.preferredServers
             case .machine(_, .change(let change)): change.preferredServers ?? []
             case .machine(_, .migrate(let wish)): wish.target.map { [$0] } ?? []

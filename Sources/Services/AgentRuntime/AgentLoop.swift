@@ -102,6 +102,12 @@ package actor AgentLoop {
         submit(.stop)
     }
 
+    /// Stops the agent, because its server is shutting down. The pool evacuates the server first.
+    package nonisolated func stopWithServer() {
+        ports.volumes?.keepUploads()
+        submit(.power(.serverGoesDown))
+    }
+
     /// Passes an input to the core, from any thread. Inputs from one thread keep their order.
     package nonisolated func submit(_ input: AgentInput) {
         onLoop { $0.take(input) }
@@ -184,6 +190,7 @@ package actor AgentLoop {
             case .useAuthority(let authority): callQueue.yield(.useAuthority(authority))
             case .applied(let index): for watcher in watchers.values { watcher.yield(index) }
             case .mastershipChanged(let status): logMastership(status)
+            case .rebootServer: callQueue.yield(.rebootServer)
             case .goodbye: ports.peers.goodbye()
             case .notice(let level, let message): logNotice(level, message.words)
             case .halt(let message): finish(.halted(message.words))
@@ -348,6 +355,7 @@ package actor AgentLoop {
     private nonisolated func readFacts() async {
         for await _ in factsWanted {
             submit(.domainRestorerRead(await ports.hypervisor.domainRestorer()))
+            if let power = ports.power { submit(.power(.rebootReasonsRead(await power.rebootReasons()))) }
             do {
                 let places = await repositories
                 var facts = try await ports.hypervisor.facts(seeing: places, through: ports.volumes)

@@ -14,6 +14,8 @@ package struct AgentPortSet: Sendable {
     package let volumes: (any VolumePort)?
     /// Nil if this server runs no checks.
     package let checks: (any ServerCheckPort)?
+    /// Nil if this server cannot reboot itself.
+    package var power: (any PowerPort)?
 
     package init(
         storage: any LogStore, hypervisor: any HypervisorPort, peers: any PeerPort, transfers: any TransferPort, clock: any ClockPort,

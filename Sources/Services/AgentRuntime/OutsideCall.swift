@@ -16,6 +16,7 @@ enum OutsideCall: Sendable {
     case computeDigest(ComparedState, any PoolCoding)
     case makeAuthority
     case useAuthority(PoolAuthority)
+    case rebootServer
 
     /// - Parameter tell: receives inputs before the result.
     /// - Returns: the result as an input; nil if there is none.
@@ -44,6 +45,9 @@ enum OutsideCall: Sendable {
         case .decodeStateSnapshot(let data, let index, let decoder):
             return .stateSnapshotDecoded(index: index, Result { () throws(PoolStateDecodingError) in try decoder.decode(data) })
         case .computeDigest(let state, let coder): return .digestComputed(index: state.index, digest: coder.digest(of: state))
+        case .rebootServer:
+            guard let power = ports.power else { return .power(.rebootFailed(cause: "This agent cannot reboot its server.")) }
+            return await power.reboot().map { .power(.rebootFailed(cause: $0)) }
         case .makeAuthority: return await ports.authority.makeAuthority().map { .authorityMade($0) }
         case .useAuthority(let authority):
             await ports.authority.useAuthority(authority)

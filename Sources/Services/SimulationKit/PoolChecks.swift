@@ -36,6 +36,7 @@ struct PoolChecks {
     private var givenAway: [VirtualMachineID: [RunningDomain]] = [:]
     /// The machines that ran when their server lost its power, and that must run again.
     var interrupted: Set<VirtualMachineID> = []
+    var reboots = MaintenanceChecks()
     /// The saved states from which guests resumed.
     private var consumedSavedStates: Set<String> = []
     /// The disks that clients wrote into the vm.cfg, by the machine's UUID.
@@ -124,6 +125,7 @@ struct PoolChecks {
         if case .done = outcome { noteRequest(in: command.command) }
         outcomes.append(outcome)
         noteDigest()
+        if let sentence = reboots.follow(reference) { return sentence }
         // Each tag write of a client has a unique value, so a repeated value means a repeated write.
         if case .machine(.numbered(let machine), .putTag(_, let value)) = command.command, case .done = outcome,
             reference.machines[machine]?.changedAt == entry.index, !tagValues.insert(value).inserted

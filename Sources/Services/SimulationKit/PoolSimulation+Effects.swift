@@ -31,13 +31,16 @@ extension PoolSimulation {
             case .cancelStorage(let attempt): storageWorker.cancelStorage(attempt, on: server)
             case .repositoriesChanged(let places): lookForRepositories(places, on: server)
             case .peersChanged(let peers): peersChanged(peers, of: server)
+            case .rebootServer: reboot(server)
             case .makeAuthority:
                 let key = SimulatedIdentity.digest(of: random.next())
                 let made = PoolAuthority(key: key, certificate: key.bytes, privateKey: key.bytes)
                 queueInput(.authorityMade(made), for: server, after: random.nanoseconds(100_000...5_000_000))
             case .applied, .mastershipChanged, .goodbye, .notice, .answerProgress, .useAuthority, .useCertificate, .dismissedChanged: break
             case .halt(let message), .retire(let message): halted(server, message.words)
-            case .stopped: end(server, isOrderly: true)
+            case .stopped:
+                end(server, isOrderly: true)
+                if server.isGoingDown { cutPower(server) }
             }
         }
     }

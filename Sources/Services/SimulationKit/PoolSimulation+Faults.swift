@@ -42,7 +42,7 @@ extension PoolSimulation {
             report.counts.clockSteps += 1
             victim.clock.wallOffset = random.nanoseconds(-30_000_000_000...30_000_000_000)
         case .partition: partition()
-        case .stop: if !victim.isStopping { stop(victim) }
+        case .stop: if !victim.isStopping { report.counts.gracefulStops % 3 == 2 ? shutDown(victim) : stop(victim) }
         case .transfer: step(victim, .transferMastership(target: nil))
         case .membership: changeMembership(through: victim)
         case .guestEnd: endSomeGuest()
@@ -93,6 +93,17 @@ extension PoolSimulation {
     func stop(_ server: SimulatedServer) {
         server.isStopping = true
         step(server, .stop)
+    }
+
+    /// Shuts a server down in order. It boots again soon after its agent has stopped.
+    func shutDown(_ server: SimulatedServer) {
+        (server.isStopping, server.isGoingDown) = (true, true)
+        queueInput(.power(.serverGoesDown), for: server, after: 1_000_000)
+    }
+
+    func reboot(_ server: SimulatedServer) {
+        if let sentence = checks.reboots.carriedOut(by: server.id) { violated(sentence) }
+        shutDown(server)
     }
 
     // MARK: Partitions

@@ -83,6 +83,7 @@ extension PoolSimulation {
         server.timerAt = nil
         server.diskFreeAt = now
         server.isStopping = false
+        server.isGoingDown = false
         server.isLeading = false
         server.peers = []
         network.pendingNotices = network.pendingNotices.filter { $0.sender != server.id }

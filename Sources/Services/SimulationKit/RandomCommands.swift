@@ -135,12 +135,19 @@ struct RandomCommands {
         return .putTag(machine, key: key, value: "value \(numbers.value)")
     }
 
-    /// Switches maintenance on or off, renames a server, or cancels the machine's task if there is one.
+    /// Switches maintenance on or off, evacuates, reboots or renames a server, or cancels the machine's task if there is one.
     private mutating func maintenance(_ machine: VirtualMachineID) -> PoolCommand {
         if let task = state.machines[machine]?.task { return .cancelTask(task) }
         let server = random.choice(state.activeServers.map(\.id)) ?? ServerID(1)
         if random.happens(200_000), let name = ServerName("name\(random.below(3))") { return .server(.numbered(server), .rename(name)) }
-        return .maintenance(server: server, isOn: random.happens(300_000))
+        let isOn = random.happens(300_000)
+        switch numbers.value % 6 {
+        case 0, 1: return .maintain(isOn ? .evacuate(.numbered(server)) : .bringBack(.numbered(server)))
+        case 2:
+            if let job = state.maintenanceJobs.first { return .cancelTask(job.task) }
+            return .maintain(.rebootPool(PoolReboot(servers: isOn ? [] : [.numbered(server)], mayShutDown: true, timeoutSeconds: 10)))
+        default: return .maintenance(server: server, isOn: isOn)
+        }
     }
 
     static func definition(_ name: String, memory: Mebibytes, _ random: inout SplitMix64) -> MachineDefinition {

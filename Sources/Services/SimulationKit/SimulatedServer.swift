@@ -46,6 +46,8 @@ final class SimulatedServer {
     var initialPeers: [PeerDescription] = []
     var hasHalted = false
     var isStopping = false
+    /// Whether the server boots again after its agent has stopped.
+    var isGoingDown = false
     var clock: SimulatedClock
 
     // The state of the checks.

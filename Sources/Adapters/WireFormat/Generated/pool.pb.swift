@@ -2927,6 +2927,375 @@ nonisolated struct WireServerLease: Sendable {
   fileprivate var _fence: WireServerFence? = nil
 }
 
+nonisolated struct WirePoolReboot: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var servers: [String] = []
+
+  var isOnlyIfNeeded: Bool = false
+
+  var mayShutDown: Bool = false
+
+  var timeoutSeconds: Int64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireJobAdvance: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var task: UInt64 = 0
+
+  var step: Int64 = 0
+
+  var next: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireJobGiveUp: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var task: UInt64 = 0
+
+  var step: Int64 = 0
+
+  var cause: WireMessage {
+    get {_cause ?? WireMessage()}
+    set {_cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {self._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {self._cause = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _cause: WireMessage? = nil
+}
+
+nonisolated struct WireRebootReasons: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var words: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePowerReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var server: UInt64 = 0
+
+  var session: UInt64 = 0
+
+  var word: WirePowerReport.OneOf_Word? = nil
+
+  /// Whether machines may still migrate.
+  var goingDown: Bool {
+    get {
+      if case .goingDown(let v)? = word {return v}
+      return false
+    }
+    set {word = .goingDown(newValue)}
+  }
+
+  var rebootFailed: WireMessage {
+    get {
+      if case .rebootFailed(let v)? = word {return v}
+      return WireMessage()
+    }
+    set {word = .rebootFailed(newValue)}
+  }
+
+  var rebootReasons: WireRebootReasons {
+    get {
+      if case .rebootReasons(let v)? = word {return v}
+      return WireRebootReasons()
+    }
+    set {word = .rebootReasons(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Word: Equatable, Sendable {
+    /// Whether machines may still migrate.
+    case goingDown(Bool)
+    case rebootFailed(WireMessage)
+    case rebootReasons(WireRebootReasons)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireMaintain: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var kind: WireMaintain.OneOf_Kind? = nil
+
+  var evacuate: String {
+    get {
+      if case .evacuate(let v)? = kind {return v}
+      return String()
+    }
+    set {kind = .evacuate(newValue)}
+  }
+
+  var bringBack: String {
+    get {
+      if case .bringBack(let v)? = kind {return v}
+      return String()
+    }
+    set {kind = .bringBack(newValue)}
+  }
+
+  var rebootPool: WirePoolReboot {
+    get {
+      if case .rebootPool(let v)? = kind {return v}
+      return WirePoolReboot()
+    }
+    set {kind = .rebootPool(newValue)}
+  }
+
+  var advance: WireJobAdvance {
+    get {
+      if case .advance(let v)? = kind {return v}
+      return WireJobAdvance()
+    }
+    set {kind = .advance(newValue)}
+  }
+
+  var giveUp: WireJobGiveUp {
+    get {
+      if case .giveUp(let v)? = kind {return v}
+      return WireJobGiveUp()
+    }
+    set {kind = .giveUp(newValue)}
+  }
+
+  var report: WirePowerReport {
+    get {
+      if case .report(let v)? = kind {return v}
+      return WirePowerReport()
+    }
+    set {kind = .report(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Kind: Equatable, Sendable {
+    case evacuate(String)
+    case bringBack(String)
+    case rebootPool(WirePoolReboot)
+    case advance(WireJobAdvance)
+    case giveUp(WireJobGiveUp)
+    case report(WirePowerReport)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireServerMaintenance: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var evacuated: [UInt64] = []
+
+  var isShuttingDown: Bool = false
+
+  var isRebootOrdered: Bool = false
+
+  var rebootReasons: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePlannedMove: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var machine: UInt64 = 0
+
+  var source: UInt64 = 0
+
+  var target: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireJobPart: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var machine: UInt64 = 0
+
+  var task: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireRollingReboot: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var remaining: [UInt64] = []
+
+  var done: [UInt64] = []
+
+  var mayShutDown: Bool = false
+
+  var timeoutSeconds: Int64 = 0
+
+  var wasInMaintenance: Bool = false
+
+  var formerBoot: WireUuid {
+    get {_formerBoot ?? WireUuid()}
+    set {_formerBoot = newValue}
+  }
+  /// Returns true if `formerBoot` has been explicitly set.
+  var hasFormerBoot: Bool {self._formerBoot != nil}
+  /// Clears the value of `formerBoot`. Subsequent reads from it will return its default value.
+  mutating func clearFormerBoot() {self._formerBoot = nil}
+
+  var formerFacts: WireFacts {
+    get {_formerFacts ?? WireFacts()}
+    set {_formerFacts = newValue}
+  }
+  /// Returns true if `formerFacts` has been explicitly set.
+  var hasFormerFacts: Bool {self._formerFacts != nil}
+  /// Clears the value of `formerFacts`. Subsequent reads from it will return its default value.
+  mutating func clearFormerFacts() {self._formerFacts = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _formerBoot: WireUuid? = nil
+  fileprivate var _formerFacts: WireFacts? = nil
+}
+
+nonisolated struct WireMaintenanceJob: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var task: UInt64 {
+    get {_storage._task}
+    set {_uniqueStorage()._task = newValue}
+  }
+
+  var kind: String {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
+
+  var atOnce: Int64 {
+    get {_storage._atOnce}
+    set {_uniqueStorage()._atOnce = newValue}
+  }
+
+  var stage: String {
+    get {_storage._stage}
+    set {_uniqueStorage()._stage = newValue}
+  }
+
+  var server: UInt64 {
+    get {_storage._server}
+    set {_uniqueStorage()._server = newValue}
+  }
+
+  var step: Int64 {
+    get {_storage._step}
+    set {_uniqueStorage()._step = newValue}
+  }
+
+  var planned: [WirePlannedMove] {
+    get {_storage._planned}
+    set {_uniqueStorage()._planned = newValue}
+  }
+
+  var running: [WireJobPart] {
+    get {_storage._running}
+    set {_uniqueStorage()._running = newValue}
+  }
+
+  var moved: Int64 {
+    get {_storage._moved}
+    set {_uniqueStorage()._moved = newValue}
+  }
+
+  var retried: [UInt64] {
+    get {_storage._retried}
+    set {_uniqueStorage()._retried = newValue}
+  }
+
+  var failed: [UInt64] {
+    get {_storage._failed}
+    set {_uniqueStorage()._failed = newValue}
+  }
+
+  var failure: WireMessage {
+    get {_storage._failure ?? WireMessage()}
+    set {_uniqueStorage()._failure = newValue}
+  }
+  /// Returns true if `failure` has been explicitly set.
+  var hasFailure: Bool {_storage._failure != nil}
+  /// Clears the value of `failure`. Subsequent reads from it will return its default value.
+  mutating func clearFailure() {_uniqueStorage()._failure = nil}
+
+  var toStop: [UInt64] {
+    get {_storage._toStop}
+    set {_uniqueStorage()._toStop = newValue}
+  }
+
+  var reboot: WireRollingReboot {
+    get {_storage._reboot ?? WireRollingReboot()}
+    set {_uniqueStorage()._reboot = newValue}
+  }
+  /// Returns true if `reboot` has been explicitly set.
+  var hasReboot: Bool {_storage._reboot != nil}
+  /// Clears the value of `reboot`. Subsequent reads from it will return its default value.
+  mutating func clearReboot() {_uniqueStorage()._reboot = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
 /// A folder with its path, or a thin pool as GROUP/POOL.
 nonisolated struct WireRepositoryPlace: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -3659,6 +4028,14 @@ nonisolated struct WireCommand: Sendable {
     set {kind = .cancelTask(newValue)}
   }
 
+  var maintain: WireMaintain {
+    get {
+      if case .maintain(let v)? = kind {return v}
+      return WireMaintain()
+    }
+    set {kind = .maintain(newValue)}
+  }
+
   var machine: WireMachineRequest {
     get {
       if case .machine(let v)? = kind {return v}
@@ -3954,6 +4331,7 @@ nonisolated struct WireCommand: Sendable {
     case raiseFormat(Int64)
     case changeSettings(WireChangeSettings)
     case cancelTask(UInt64)
+    case maintain(WireMaintain)
     case machine(WireMachineRequest)
     case server(WireMemberRequest)
     case rule(WireRuleRequest)
@@ -5734,6 +6112,15 @@ nonisolated struct WireServerState: @unchecked Sendable {
     set {_uniqueStorage()._isInMaintenance = newValue}
   }
 
+  var maintenance: WireServerMaintenance {
+    get {_storage._maintenance ?? WireServerMaintenance()}
+    set {_uniqueStorage()._maintenance = newValue}
+  }
+  /// Returns true if `maintenance` has been explicitly set.
+  var hasMaintenance: Bool {_storage._maintenance != nil}
+  /// Clears the value of `maintenance`. Subsequent reads from it will return its default value.
+  mutating func clearMaintenance() {_uniqueStorage()._maintenance = nil}
+
   var isRemoved: Bool {
     get {_storage._isRemoved}
     set {_uniqueStorage()._isRemoved = newValue}
@@ -5859,6 +6246,15 @@ nonisolated struct WirePendingOperation: Sendable {
 
   var isWaiting: Bool = false
 
+  var thenAwaited: WireAwaitedStart {
+    get {_thenAwaited ?? WireAwaitedStart()}
+    set {_thenAwaited = newValue}
+  }
+  /// Returns true if `thenAwaited` has been explicitly set.
+  var hasThenAwaited: Bool {self._thenAwaited != nil}
+  /// Clears the value of `thenAwaited`. Subsequent reads from it will return its default value.
+  mutating func clearThenAwaited() {self._thenAwaited = nil}
+
   var action: WirePendingOperation.OneOf_Action? = nil
 
   var start: Bool {
@@ -5951,6 +6347,7 @@ nonisolated struct WirePendingOperation: Sendable {
   init() {}
 
   fileprivate var _task: UInt64? = nil
+  fileprivate var _thenAwaited: WireAwaitedStart? = nil
 }
 
 nonisolated struct WireMachineSize: Sendable {
@@ -6733,6 +7130,22 @@ nonisolated struct WireTaskState: @unchecked Sendable {
     set {_uniqueStorage()._subject = .template(newValue)}
   }
 
+  var server: UInt64 {
+    get {
+      if case .server(let v)? = _storage._subject {return v}
+      return 0
+    }
+    set {_uniqueStorage()._subject = .server(newValue)}
+  }
+
+  var pool: Bool {
+    get {
+      if case .pool(let v)? = _storage._subject {return v}
+      return false
+    }
+    set {_uniqueStorage()._subject = .pool(newValue)}
+  }
+
   /// The owners of the object when the task began.
   var owners: WireOwners {
     get {_storage._owners ?? WireOwners()}
@@ -6750,6 +7163,8 @@ nonisolated struct WireTaskState: @unchecked Sendable {
     case repository(UInt64)
     case volume(UInt64)
     case template(UInt64)
+    case server(UInt64)
+    case pool(Bool)
 
   }
 
@@ -7549,6 +7964,11 @@ nonisolated struct WirePoolStateSnapshot: @unchecked Sendable {
   var endedTasks: [UInt64] {
     get {_storage._endedTasks}
     set {_uniqueStorage()._endedTasks = newValue}
+  }
+
+  var maintenanceJobs: [WireMaintenanceJob] {
+    get {_storage._maintenanceJobs}
+    set {_uniqueStorage()._maintenanceJobs = newValue}
   }
 
   var events: [WireEventState] {
@@ -12588,6 +13008,724 @@ nonisolated extension WireServerLease: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 }
 
+nonisolated extension WirePoolReboot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PoolReboot"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}servers\0\u{3}is_only_if_needed\0\u{3}may_shut_down\0\u{3}timeout_seconds\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.servers) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isOnlyIfNeeded) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.mayShutDown) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.timeoutSeconds) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.servers.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.servers, fieldNumber: 1)
+    }
+    if self.isOnlyIfNeeded != false {
+      try visitor.visitSingularBoolField(value: self.isOnlyIfNeeded, fieldNumber: 2)
+    }
+    if self.mayShutDown != false {
+      try visitor.visitSingularBoolField(value: self.mayShutDown, fieldNumber: 3)
+    }
+    if self.timeoutSeconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.timeoutSeconds, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePoolReboot, rhs: WirePoolReboot) -> Bool {
+    if lhs.servers != rhs.servers {return false}
+    if lhs.isOnlyIfNeeded != rhs.isOnlyIfNeeded {return false}
+    if lhs.mayShutDown != rhs.mayShutDown {return false}
+    if lhs.timeoutSeconds != rhs.timeoutSeconds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireJobAdvance: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".JobAdvance"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}step\0\u{1}next\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.step) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.next) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    if self.step != 0 {
+      try visitor.visitSingularInt64Field(value: self.step, fieldNumber: 2)
+    }
+    if self.next != 0 {
+      try visitor.visitSingularUInt64Field(value: self.next, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireJobAdvance, rhs: WireJobAdvance) -> Bool {
+    if lhs.task != rhs.task {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs.next != rhs.next {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireJobGiveUp: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".JobGiveUp"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}step\0\u{1}cause\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.step) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    if self.step != 0 {
+      try visitor.visitSingularInt64Field(value: self.step, fieldNumber: 2)
+    }
+    try { if let v = self._cause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireJobGiveUp, rhs: WireJobGiveUp) -> Bool {
+    if lhs.task != rhs.task {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs._cause != rhs._cause {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRebootReasons: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RebootReasons"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}words\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.words) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.words.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.words, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRebootReasons, rhs: WireRebootReasons) -> Bool {
+    if lhs.words != rhs.words {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePowerReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PowerReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}server\0\u{1}session\0\u{3}going_down\0\u{3}reboot_failed\0\u{3}reboot_reasons\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.server) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      case 3: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.word != nil {try decoder.handleConflictingOneOf()}
+          self.word = .goingDown(v)
+        }
+      }()
+      case 4: try {
+        var v: WireMessage?
+        var hadOneofValue = false
+        if let current = self.word {
+          hadOneofValue = true
+          if case .rebootFailed(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.word = .rebootFailed(v)
+        }
+      }()
+      case 5: try {
+        var v: WireRebootReasons?
+        var hadOneofValue = false
+        if let current = self.word {
+          hadOneofValue = true
+          if case .rebootReasons(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.word = .rebootReasons(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.server != 0 {
+      try visitor.visitSingularUInt64Field(value: self.server, fieldNumber: 1)
+    }
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
+    }
+    switch self.word {
+    case .goingDown?: try {
+      guard case .goingDown(let v)? = self.word else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    }()
+    case .rebootFailed?: try {
+      guard case .rebootFailed(let v)? = self.word else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .rebootReasons?: try {
+      guard case .rebootReasons(let v)? = self.word else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePowerReport, rhs: WirePowerReport) -> Bool {
+    if lhs.server != rhs.server {return false}
+    if lhs.session != rhs.session {return false}
+    if lhs.word != rhs.word {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireMaintain: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Maintain"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuate\0\u{3}bring_back\0\u{3}reboot_pool\0\u{1}advance\0\u{3}give_up\0\u{1}report\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .evacuate(v)
+        }
+      }()
+      case 2: try {
+        var v: String?
+        try decoder.decodeSingularStringField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .bringBack(v)
+        }
+      }()
+      case 3: try {
+        var v: WirePoolReboot?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .rebootPool(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .rebootPool(v)
+        }
+      }()
+      case 4: try {
+        var v: WireJobAdvance?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .advance(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .advance(v)
+        }
+      }()
+      case 5: try {
+        var v: WireJobGiveUp?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .giveUp(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .giveUp(v)
+        }
+      }()
+      case 6: try {
+        var v: WirePowerReport?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .report(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .report(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.kind {
+    case .evacuate?: try {
+      guard case .evacuate(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    }()
+    case .bringBack?: try {
+      guard case .bringBack(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    }()
+    case .rebootPool?: try {
+      guard case .rebootPool(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .advance?: try {
+      guard case .advance(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .giveUp?: try {
+      guard case .giveUp(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .report?: try {
+      guard case .report(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireMaintain, rhs: WireMaintain) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireServerMaintenance: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ServerMaintenance"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}evacuated\0\u{3}is_shutting_down\0\u{3}is_reboot_ordered\0\u{3}reboot_reasons\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.evacuated) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isShuttingDown) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isRebootOrdered) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.rebootReasons) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.evacuated.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.evacuated, fieldNumber: 1)
+    }
+    if self.isShuttingDown != false {
+      try visitor.visitSingularBoolField(value: self.isShuttingDown, fieldNumber: 2)
+    }
+    if self.isRebootOrdered != false {
+      try visitor.visitSingularBoolField(value: self.isRebootOrdered, fieldNumber: 3)
+    }
+    if !self.rebootReasons.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.rebootReasons, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireServerMaintenance, rhs: WireServerMaintenance) -> Bool {
+    if lhs.evacuated != rhs.evacuated {return false}
+    if lhs.isShuttingDown != rhs.isShuttingDown {return false}
+    if lhs.isRebootOrdered != rhs.isRebootOrdered {return false}
+    if lhs.rebootReasons != rhs.rebootReasons {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePlannedMove: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PlannedMove"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}source\0\u{1}target\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.source) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.machine != 0 {
+      try visitor.visitSingularUInt64Field(value: self.machine, fieldNumber: 1)
+    }
+    if self.source != 0 {
+      try visitor.visitSingularUInt64Field(value: self.source, fieldNumber: 2)
+    }
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePlannedMove, rhs: WirePlannedMove) -> Bool {
+    if lhs.machine != rhs.machine {return false}
+    if lhs.source != rhs.source {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireJobPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".JobPart"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}machine\0\u{1}task\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.machine) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.machine != 0 {
+      try visitor.visitSingularUInt64Field(value: self.machine, fieldNumber: 1)
+    }
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireJobPart, rhs: WireJobPart) -> Bool {
+    if lhs.machine != rhs.machine {return false}
+    if lhs.task != rhs.task {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRollingReboot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RollingReboot"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}remaining\0\u{1}done\0\u{3}may_shut_down\0\u{3}timeout_seconds\0\u{3}was_in_maintenance\0\u{3}former_boot\0\u{3}former_facts\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.remaining) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.done) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.mayShutDown) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.timeoutSeconds) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.wasInMaintenance) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._formerBoot) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._formerFacts) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.remaining.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.remaining, fieldNumber: 1)
+    }
+    if !self.done.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.done, fieldNumber: 2)
+    }
+    if self.mayShutDown != false {
+      try visitor.visitSingularBoolField(value: self.mayShutDown, fieldNumber: 3)
+    }
+    if self.timeoutSeconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.timeoutSeconds, fieldNumber: 4)
+    }
+    if self.wasInMaintenance != false {
+      try visitor.visitSingularBoolField(value: self.wasInMaintenance, fieldNumber: 5)
+    }
+    try { if let v = self._formerBoot {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._formerFacts {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRollingReboot, rhs: WireRollingReboot) -> Bool {
+    if lhs.remaining != rhs.remaining {return false}
+    if lhs.done != rhs.done {return false}
+    if lhs.mayShutDown != rhs.mayShutDown {return false}
+    if lhs.timeoutSeconds != rhs.timeoutSeconds {return false}
+    if lhs.wasInMaintenance != rhs.wasInMaintenance {return false}
+    if lhs._formerBoot != rhs._formerBoot {return false}
+    if lhs._formerFacts != rhs._formerFacts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireMaintenanceJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".MaintenanceJob"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}kind\0\u{3}at_once\0\u{1}stage\0\u{1}server\0\u{1}step\0\u{1}planned\0\u{1}running\0\u{1}moved\0\u{1}retried\0\u{1}failed\0\u{1}failure\0\u{3}to_stop\0\u{1}reboot\0")
+
+  fileprivate class _StorageClass {
+    var _task: UInt64 = 0
+    var _kind: String = String()
+    var _atOnce: Int64 = 0
+    var _stage: String = String()
+    var _server: UInt64 = 0
+    var _step: Int64 = 0
+    var _planned: [WirePlannedMove] = []
+    var _running: [WireJobPart] = []
+    var _moved: Int64 = 0
+    var _retried: [UInt64] = []
+    var _failed: [UInt64] = []
+    var _failure: WireMessage? = nil
+    var _toStop: [UInt64] = []
+    var _reboot: WireRollingReboot? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _task = source._task
+      _kind = source._kind
+      _atOnce = source._atOnce
+      _stage = source._stage
+      _server = source._server
+      _step = source._step
+      _planned = source._planned
+      _running = source._running
+      _moved = source._moved
+      _retried = source._retried
+      _failed = source._failed
+      _failure = source._failure
+      _toStop = source._toStop
+      _reboot = source._reboot
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._kind) }()
+        case 3: try { try decoder.decodeSingularInt64Field(value: &_storage._atOnce) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._stage) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._server) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._step) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._planned) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._running) }()
+        case 9: try { try decoder.decodeSingularInt64Field(value: &_storage._moved) }()
+        case 10: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._retried) }()
+        case 11: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._failed) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
+        case 13: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._toStop) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._reboot) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._task != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._task, fieldNumber: 1)
+      }
+      if !_storage._kind.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._kind, fieldNumber: 2)
+      }
+      if _storage._atOnce != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._atOnce, fieldNumber: 3)
+      }
+      if !_storage._stage.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._stage, fieldNumber: 4)
+      }
+      if _storage._server != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._server, fieldNumber: 5)
+      }
+      if _storage._step != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._step, fieldNumber: 6)
+      }
+      if !_storage._planned.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._planned, fieldNumber: 7)
+      }
+      if !_storage._running.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._running, fieldNumber: 8)
+      }
+      if _storage._moved != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._moved, fieldNumber: 9)
+      }
+      if !_storage._retried.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._retried, fieldNumber: 10)
+      }
+      if !_storage._failed.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._failed, fieldNumber: 11)
+      }
+      try { if let v = _storage._failure {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      if !_storage._toStop.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._toStop, fieldNumber: 13)
+      }
+      try { if let v = _storage._reboot {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireMaintenanceJob, rhs: WireMaintenanceJob) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._task != rhs_storage._task {return false}
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._atOnce != rhs_storage._atOnce {return false}
+        if _storage._stage != rhs_storage._stage {return false}
+        if _storage._server != rhs_storage._server {return false}
+        if _storage._step != rhs_storage._step {return false}
+        if _storage._planned != rhs_storage._planned {return false}
+        if _storage._running != rhs_storage._running {return false}
+        if _storage._moved != rhs_storage._moved {return false}
+        if _storage._retried != rhs_storage._retried {return false}
+        if _storage._failed != rhs_storage._failed {return false}
+        if _storage._failure != rhs_storage._failure {return false}
+        if _storage._toStop != rhs_storage._toStop {return false}
+        if _storage._reboot != rhs_storage._reboot {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireRepositoryPlace: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RepositoryPlace"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}location\0\u{1}identity\0")
@@ -13806,7 +14944,7 @@ nonisolated extension WireStorageReported: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Command"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}-alerts\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}create_pool\0\u{3}raise_format\0\u{3}change_settings\0\u{3}cancel_task\0\u{1}machine\0\u{1}server\0\u{1}rule\0\u{1}account\0\u{3}create_machine\0\u{3}create_rule\0\u{3}create_credential\0\u{1}hello\0\u{1}released\0\u{3}session_blocked\0\u{3}server_facts\0\u{3}unmanaged_domains\0\u{1}reachability\0\u{1}observed\0\u{3}migration_reported\0\u{3}leftover_gone\0\u{3}saved_state_removed\0\u{3}rotate_authority\0\u{3}replace_authority\0\u{3}create_token\0\u{3}revoke_token\0\u{1}join\0\u{3}recover_pool\0\u{1}group\0\u{3}create_group\0\u{3}set_certificate\0\u{4}\u{1e}add_repository\0\u{1}repository\0\u{3}create_volume\0\u{1}volume\0\u{3}create_template\0\u{1}template\0\u{3}storage_reported\0\u{3}disks_resolved\0\u{4}!lease_reported\0\u{2}\u{19}maintain\0\u{2}\u{14}alerts\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -14301,6 +15439,19 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
           self.kind = .leaseReported(v)
         }
       }()
+      case 125: try {
+        var v: WireMaintain?
+        var hadOneofValue = false
+        if let current = self.kind {
+          hadOneofValue = true
+          if case .maintain(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.kind = .maintain(v)
+        }
+      }()
       case 145: try {
         var v: WireAlertCommand?
         var hadOneofValue = false
@@ -14480,6 +15631,10 @@ nonisolated extension WireCommand: SwiftProtobuf.Message, SwiftProtobuf._Message
     case .leaseReported?: try {
       guard case .leaseReported(let v)? = self.kind else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
+    }()
+    case .maintain?: try {
+      guard case .maintain(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 125)
     }()
     case .alerts?: try {
       guard case .alerts(let v)? = self.kind else { preconditionFailure() }
@@ -17572,7 +18727,7 @@ nonisolated extension WireDeath: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{4}\u{10}unmanaged_domains\0\u{2}F\u{1}lease\0\u{4})blocked_reason\0\u{1}death\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}server\0\u{1}facts\0\u{1}session\0\u{3}is_session_open\0\u{1}boot\0\u{1}run\0\u{3}format_version\0\u{3}agent_version\0\u{3}is_reachable\0\u{3}is_in_maintenance\0\u{3}is_removed\0\u{3}joined_at_milliseconds\0\u{3}changed_at\0\u{4}\u{10}unmanaged_domains\0\u{2}F\u{1}lease\0\u{2}\u{19}maintenance\0\u{4}\u{10}blocked_reason\0\u{1}death\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -17586,6 +18741,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _agentVersion: String = String()
     var _isReachable: Bool = false
     var _isInMaintenance: Bool = false
+    var _maintenance: WireServerMaintenance? = nil
     var _isRemoved: Bool = false
     var _joinedAtMilliseconds: Int64 = 0
     var _changedAt: UInt64 = 0
@@ -17614,6 +18770,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _agentVersion = source._agentVersion
       _isReachable = source._isReachable
       _isInMaintenance = source._isInMaintenance
+      _maintenance = source._maintenance
       _isRemoved = source._isRemoved
       _joinedAtMilliseconds = source._joinedAtMilliseconds
       _changedAt = source._changedAt
@@ -17655,6 +18812,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._changedAt) }()
         case 30: try { try decoder.decodeRepeatedMessageField(value: &_storage._unmanagedDomains) }()
         case 100: try { try decoder.decodeSingularMessageField(value: &_storage._lease) }()
+        case 125: try { try decoder.decodeSingularMessageField(value: &_storage._maintenance) }()
         case 141: try { try decoder.decodeSingularMessageField(value: &_storage._blockedReason) }()
         case 142: try { try decoder.decodeSingularMessageField(value: &_storage._death) }()
         default: break
@@ -17717,6 +18875,9 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._lease {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 100)
       } }()
+      try { if let v = _storage._maintenance {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 125)
+      } }()
       try { if let v = _storage._blockedReason {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 141)
       } }()
@@ -17743,6 +18904,7 @@ nonisolated extension WireServerState: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._agentVersion != rhs_storage._agentVersion {return false}
         if _storage._isReachable != rhs_storage._isReachable {return false}
         if _storage._isInMaintenance != rhs_storage._isInMaintenance {return false}
+        if _storage._maintenance != rhs_storage._maintenance {return false}
         if _storage._isRemoved != rhs_storage._isRemoved {return false}
         if _storage._joinedAtMilliseconds != rhs_storage._joinedAtMilliseconds {return false}
         if _storage._changedAt != rhs_storage._changedAt {return false}
@@ -17839,7 +19001,7 @@ nonisolated extension WirePendingSuspend: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WirePendingOperation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PendingOperation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{3}is_waiting\0\u{1}start\0\u{1}stop\0\u{1}reboot\0\u{1}pause\0\u{1}unpause\0\u{1}suspend\0\u{1}migrate\0\u{1}resize\0\u{3}change_device\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{3}is_waiting\0\u{1}start\0\u{1}stop\0\u{1}reboot\0\u{1}pause\0\u{1}unpause\0\u{1}suspend\0\u{1}migrate\0\u{1}resize\0\u{3}change_device\0\u{4}r\u{1}then_awaited\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -17946,6 +19108,7 @@ nonisolated extension WirePendingOperation: SwiftProtobuf.Message, SwiftProtobuf
           self.action = .changeDevice(v)
         }
       }()
+      case 125: try { try decoder.decodeSingularMessageField(value: &self._thenAwaited) }()
       default: break
       }
     }
@@ -18001,12 +19164,16 @@ nonisolated extension WirePendingOperation: SwiftProtobuf.Message, SwiftProtobuf
     }()
     case nil: break
     }
+    try { if let v = self._thenAwaited {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 125)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WirePendingOperation, rhs: WirePendingOperation) -> Bool {
     if lhs._task != rhs._task {return false}
     if lhs.isWaiting != rhs.isWaiting {return false}
+    if lhs._thenAwaited != rhs._thenAwaited {return false}
     if lhs.action != rhs.action {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -19178,7 +20345,7 @@ nonisolated extension WireGroupState: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireTaskState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".TaskState"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}machine\0\u{3}machine_name\0\u{1}principal\0\u{3}started_at_milliseconds\0\u{3}ended_at_milliseconds\0\u{1}state\0\u{1}cause\0\u{3}changed_at\0\u{2}2repository\0\u{1}volume\0\u{1}template\0\u{1}owners\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}machine\0\u{3}machine_name\0\u{1}principal\0\u{3}started_at_milliseconds\0\u{3}ended_at_milliseconds\0\u{1}state\0\u{1}cause\0\u{3}changed_at\0\u{2}2repository\0\u{1}volume\0\u{1}template\0\u{1}owners\0\u{2}>server\0\u{1}pool\0")
 
   fileprivate class _StorageClass {
     var _id: UInt64 = 0
@@ -19268,6 +20435,22 @@ nonisolated extension WireTaskState: SwiftProtobuf.Message, SwiftProtobuf._Messa
           }
         }()
         case 63: try { try decoder.decodeSingularMessageField(value: &_storage._owners) }()
+        case 125: try {
+          var v: UInt64?
+          try decoder.decodeSingularUInt64Field(value: &v)
+          if let v = v {
+            if _storage._subject != nil {try decoder.handleConflictingOneOf()}
+            _storage._subject = .server(v)
+          }
+        }()
+        case 126: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._subject != nil {try decoder.handleConflictingOneOf()}
+            _storage._subject = .pool(v)
+          }
+        }()
         default: break
         }
       }
@@ -19323,11 +20506,22 @@ nonisolated extension WireTaskState: SwiftProtobuf.Message, SwiftProtobuf._Messa
         guard case .template(let v)? = _storage._subject else { preconditionFailure() }
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 62)
       }()
-      case nil: break
+      default: break
       }
       try { if let v = _storage._owners {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 63)
       } }()
+      switch _storage._subject {
+      case .server?: try {
+        guard case .server(let v)? = _storage._subject else { preconditionFailure() }
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 125)
+      }()
+      case .pool?: try {
+        guard case .pool(let v)? = _storage._subject else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 126)
+      }()
+      default: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -20493,7 +21687,7 @@ nonisolated extension WireStorageState: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PoolStateSnapshot"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{2} capacity\0\u{2}\u{a}alerts\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}pool\0\u{3}pool_name\0\u{1}authority\0\u{3}format_version\0\u{3}overcommit_ratio\0\u{3}voter_limit\0\u{3}pool_time_milliseconds\0\u{3}applied_index\0\u{3}next_server\0\u{3}next_machine\0\u{1}servers\0\u{1}machines\0\u{1}tokens\0\u{2}\u{2}tasks\0\u{3}ended_tasks\0\u{1}events\0\u{3}events_dropped_up_to\0\u{3}event_digest\0\u{1}requests\0\u{1}keys\0\u{1}checksum\0\u{3}last_address\0\u{3}chosen_voters\0\u{3}web_certificate\0\u{2}\u{e}rules\0\u{3}voter_replacement_nanoseconds\0\u{3}settings_changed_at\0\u{3}members_changed_at\0\u{3}present_authority\0\u{3}authority_wanted_since\0\u{2}\u{f}storage\0\u{4}\u{14}tag_events_dropped_up_to\0\u{4}\u{a}allowed_disk_paths\0\u{2}\u{b}accounts\0\u{1}groups\0\u{1}availability\0\u{4}\u{16}maintenance_jobs\0\u{2}\u{a}capacity\0\u{2}\u{a}alerts\0\u{c}\u{f}\u{1}\u{c}d\u{1}\u{1}")
 
   fileprivate class _StorageClass {
     var _version: UInt32 = 0
@@ -20513,6 +21707,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
     var _tokens: [WireTokenState] = []
     var _tasks: [WireTaskState] = []
     var _endedTasks: [UInt64] = []
+    var _maintenanceJobs: [WireMaintenanceJob] = []
     var _events: [WireEventState] = []
     var _eventsDroppedUpTo: UInt64 = 0
     var _eventDigest: UInt64 = 0
@@ -20562,6 +21757,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       _tokens = source._tokens
       _tasks = source._tasks
       _endedTasks = source._endedTasks
+      _maintenanceJobs = source._maintenanceJobs
       _events = source._events
       _eventsDroppedUpTo = source._eventsDroppedUpTo
       _eventDigest = source._eventDigest
@@ -20639,6 +21835,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         case 101: try { try decoder.decodeRepeatedMessageField(value: &_storage._accounts) }()
         case 102: try { try decoder.decodeRepeatedMessageField(value: &_storage._groups) }()
         case 103: try { try decoder.decodeSingularMessageField(value: &_storage._availability) }()
+        case 125: try { try decoder.decodeRepeatedMessageField(value: &_storage._maintenanceJobs) }()
         case 135: try { try decoder.decodeSingularMessageField(value: &_storage._capacity) }()
         case 145: try { try decoder.decodeSingularMessageField(value: &_storage._alerts) }()
         default: break
@@ -20764,6 +21961,9 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._availability {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 103)
       } }()
+      if !_storage._maintenanceJobs.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._maintenanceJobs, fieldNumber: 125)
+      }
       try { if let v = _storage._capacity {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 135)
       } }()
@@ -20796,6 +21996,7 @@ nonisolated extension WirePoolStateSnapshot: SwiftProtobuf.Message, SwiftProtobu
         if _storage._tokens != rhs_storage._tokens {return false}
         if _storage._tasks != rhs_storage._tasks {return false}
         if _storage._endedTasks != rhs_storage._endedTasks {return false}
+        if _storage._maintenanceJobs != rhs_storage._maintenanceJobs {return false}
         if _storage._events != rhs_storage._events {return false}
         if _storage._eventsDroppedUpTo != rhs_storage._eventsDroppedUpTo {return false}
         if _storage._eventDigest != rhs_storage._eventDigest {return false}

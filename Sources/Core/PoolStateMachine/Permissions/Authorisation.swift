@@ -77,6 +77,7 @@ enum Authorisation {
             case .lease(_, _, .renewal), .lease(_, _, .ordered), .lease(_, _, .fenced): return true
             // Machines leave a server that has lost their repository.
             case .machine(.numbered, .migrate): return state.leaseTerms != nil
+            case .maintain(.advance), .maintain(.giveUp): return true
             // The master starts only machines that wait for that. An operator may have stopped the machine meanwhile.
             case .machine(.numbered(let machine), .start): return state.machines[machine]?.waitsForStart ?? false
             default: return false
@@ -96,6 +97,8 @@ enum Authorisation {
         case .machine(_, .assign(.some, _)), .volume(_, .approve), .template(_, .approve): .manage
         case .machine, .createMachine, .rule, .createRule, .cancelTask: .own
         case .volume, .createVolume, .template, .createTemplate: .own
+        case .maintain(.evacuate), .maintain(.bringBack), .maintain(.rebootPool): .manage
+        case .maintain(.advance), .maintain(.giveUp), .maintain(.report): nil
         case .server, .addRepository, .repository: .manage
         case .account, .createAccount, .group, .createGroup, .changeSettings, .rotateAuthority, .setCertificate, .createToken, .revokeToken:
             .administer
@@ -112,6 +115,7 @@ enum Authorisation {
         switch command {
         case .alerts(.report), .alerts(.delivered): return true
         case .hello(let hello): return hello.server == server
+        case .maintain(.report(let named, _, _)): return named == server
         case .released(let named, _), .sessionBlocked(let named, _, _), .serverFacts(let named, _, _), .unmanagedDomains(let named, _, _),
             .observed(_, let named, _, _, _),
             .savedStateRemoved(_, let named, _, _, _), .migrationReported(_, let named, _, _, _), .leftoverGone(_, let named, _, _),

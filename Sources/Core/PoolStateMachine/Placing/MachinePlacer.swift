@@ -43,7 +43,8 @@ struct MachinePlacer {
         if let virtualCPUs { requirements.virtualCPUs = virtualCPUs }
         // A restart and the evacuation of a server take no more than the machine had.
         let isOwed =
-            machine.awaitedStart != nil && machine.lastServer != nil || moving.flatMap { state.servers[$0.server]?.isInMaintenance } == true
+            machine.awaitedStart != nil && machine.lastServer != nil
+            || moving.flatMap { state.servers[$0.server] }.map { $0.isInMaintenance || $0.maintenance.isGoingDown } == true
         let share = isOwed ? nil : BridgeShare(of: machine, in: state)
         let candidates = state.activeServers.compactMap { $0.isWitness ? nil : candidate($0, asking: machine, share) }
         let question = PlacementQuestion(
@@ -73,7 +74,7 @@ struct MachinePlacer {
         if server.death != nil { return .dead }
         if server.mustJoinAgain || server.lease.fence != nil || server.lease.order != nil { return .lost }
         if server.session == .none { return .joining }
-        if !server.isSessionOpen { return .stopped }
+        if !server.isSessionOpen || server.maintenance.isGoingDown { return .stopped }
         if !server.isReachable { return .lost }
         return server.isInMaintenance ? .inMaintenance : .active
     }

@@ -63,11 +63,9 @@ struct ServerTable: Sendable {
     }
 
     /// - Returns: whether the server has changed.
-    mutating func changeMaintenance(_ id: ServerID, _ isOn: Bool, _ machines: MachineTable, _ context: inout ApplyContext) throws(Refused)
-        -> Bool
-    {
-        let server = try activeServer(id)
-        guard server.isInMaintenance != isOn else { return false }
+    mutating func changeMaintenance(_ id: ServerID, _ isOn: Bool, _ machines: MachineTable, _ context: inout ApplyContext) -> Bool {
+        guard let server = all[id], server.isInMaintenance != isOn else { return false }
+        if isOn { all[id]?.maintenance.evacuated = [] }
         all[id]?.isInMaintenance = isOn
         all[id]?.changedAt = context.index
         context.note(
@@ -76,6 +74,12 @@ struct ServerTable: Sendable {
                 ? .maintenanceBegan(server: server.name, machines: whoIsLeft(on: id, machines))
                 : .maintenanceEnded(server: server.name))
         return true
+    }
+
+    mutating func changeMaintenance(of id: ServerID, at index: LogIndex, _ body: (inout ServerMaintenance) -> Void) {
+        guard var maintenance = all[id]?.maintenance else { return }
+        body(&maintenance)
+        if maintenance != all[id]?.maintenance { change(id, at: index) { $0.maintenance = maintenance } }
     }
 
     /// The names of the first ten machines on a server, as a sentence.
@@ -138,6 +142,8 @@ struct ServerTable: Sendable {
         if wasBooted { server.lease.holder = HolderReport() }
         server.boot = hello.boot
         server.run = hello.run
+        (server.maintenance.isShuttingDown, server.maintenance.isRebootOrdered) = (false, false)
+        if wasBooted { server.maintenance.rebootReasons = [] }
         let isBoundNow = server.hardware == nil && hello.hardware != nil
         server.hardware = server.hardware ?? hello.hardware
         server.facts = hello.facts

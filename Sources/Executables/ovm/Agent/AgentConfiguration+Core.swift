@@ -12,6 +12,7 @@ extension AgentConfiguration {
     var agentSettings: AgentSettings {
         var settings = AgentSettings()
         settings.addresses = announcedAddresses
+        if let evacuationSeconds { settings.evacuationTime = .seconds(evacuationSeconds) }
         if let timing {
             settings.raft.heartbeatInterval = .milliseconds(timing.heartbeatMilliseconds)
             settings.raft.electionTimeoutLeast = .milliseconds(timing.electionMilliseconds)

@@ -102,7 +102,9 @@ struct AgentProcess {
             pool: try UniqueIdentifier.required(configuration.pool), images: DiskImageTool(), settings: storageSettings)
         let checks = AgentChecks(
             ServerChecks(.real, hypervisor: configuration.hypervisor, directory: directory), log: Logger(label: "ovm.doctor"))
-        let loop = try await makeLoop(configuration, storage, stored, hypervisor, network, renewal, volumes, checks, loops.next())
+        let power: any PowerPort =
+            (machines as? SimulatedHypervisor).map { SimulatedPower(host: $0, directory: directory) } ?? SystemPower()
+        let loop = try await makeLoop(configuration, storage, stored, hypervisor, network, renewal, volumes, checks, power, loops.next())
         let peer = try NetworkAddress.required(configuration.peerAddress)
         let consoles = ConsoleDesk(
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server), hypervisor: hypervisor,
@@ -138,7 +140,7 @@ struct AgentProcess {
         log.info("The agent has started as server \(configuration.name) (\(configuration.server)) of pool \"\(configuration.poolName)\".")
         do {
             try await serve(
-                loop, server, at: query,
+                loop, server, at: query, evacuation: configuration.agentSettings.evacuationTime,
                 beside: [
                     { await renewal.run(after: renewalPause) }, { await consoles.run() }, { await consoleLogs.run() },
                     { if await server.boundPort() != nil { ServiceManager.reportReady() } },
@@ -186,12 +188,22 @@ struct AgentProcess {
     }
 
     private func serve(
-        _ loop: AgentLoop, _ server: APIListener, at query: NetworkAddress, beside duties: [@Sendable () async -> Void]
+        _ loop: AgentLoop, _ server: APIListener, at query: NetworkAddress, evacuation: Duration,
+        beside duties: [@Sendable () async -> Void]
     ) async throws {
-        let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
+        let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint, .sigusr1)
         try await withThrowingDiscardingTaskGroup { group in
             group.addTask {
-                for await _ in signals { loop.stop() }
+                for await signal in signals {
+                    let isGoingDown = signal == .sigterm ? await SystemPower().isGoingDown() : signal == .sigusr1
+                    guard isGoingDown else {
+                        loop.stop()
+                        continue
+                    }
+                    log.info("The server is going down. The pool moves its virtual machines away first, if it can.")
+                    ServiceManager.extendTimeout(by: PowerKeeper.limit(evacuation: evacuation) + .seconds(15))
+                    loop.stopWithServer()
+                }
             }
             group.addTask {
                 // An agent without a query port must not continue. It hands leadership over, releases its session, and reports the cause.
@@ -252,7 +264,7 @@ struct AgentProcess {
     private func makeLoop(
         _ configuration: AgentConfiguration, _ storage: SQLitePoolStorage, _ stored: consuming StoredPool,
         _ hypervisor: any HypervisorPort, _ network: PeerNetwork, _ renewal: CertificateRenewal, _ volumes: any VolumePort,
-        _ checks: any ServerCheckPort, _ eventLoop: any EventLoop
+        _ checks: any ServerCheckPort, _ power: any PowerPort, _ eventLoop: any EventLoop
     ) async throws -> AgentLoop {
         let identity = AgentIdentity(
             pool: try UniqueIdentifier.required(configuration.pool), server: ServerID(configuration.server),
@@ -265,9 +277,10 @@ struct AgentProcess {
             identity: identity, settings: configuration.agentSettings, stored: stored, coder: WirePoolCoding(),
             initialPeers: configuration.peerDescriptions, facts: facts,
             restorer: await hypervisor.domainRestorer(), seed: identity.run.low, now: clock.now())
-        let ports = AgentPortSet(
+        var ports = AgentPortSet(
             storage: storage, hypervisor: hypervisor, peers: network, transfers: network, clock: clock,
             stateSnapshots: WireStateSnapshotCoding(), authority: renewal, volumes: volumes, checks: checks)
+        ports.power = power
         return AgentLoop(core: core, ports: ports, eventLoop: eventLoop, log: log)
     }
 }

@@ -14,6 +14,9 @@ struct AgentRunCommand: AsyncParsableCommand {
         discussion: """
             Virtual machines keep running when the agent stops. When the agent starts again, it resumes managing them.
 
+            When systemd shuts the whole server down, the agent first has the virtual machines migrated to other servers, for at most 5 \
+            minutes. Without systemd, SIGUSR1 announces a shutdown.
+
             After the server boots, the agent waits up to 5 minutes for Xen. If Xen is still not ready, the agent stops with exit status 1.
 
             Exit status 0: the agent stopped normally.

@@ -24,6 +24,9 @@ package struct ServerDocument: PageElement {
     package var unmanagedDomains: [UnmanagedDomainDocument]?
     package var processorGaps: [ProcessorGapDocument]?
     package var failedChecks: [FailedCheckDocument]?
+    package var rebootReasons: [String]?
+    package var isGoingDown: Bool?
+    package var evacuated: [String]?
 
     package static let listKey = "servers"
     package static let schema = SchemaNotes(
@@ -43,6 +46,11 @@ package struct ServerDocument: PageElement {
             Field("isVoter", "Whether the server votes in the election of the master. Absent in former states."),
             Field("isReachable", "Whether the master reaches the server."),
             Field("inMaintenance", "Whether the server is in maintenance. No virtual machine starts there then."),
+            Field(
+                "rebootReasons", .words(["xen", "kernel", "packages"]),
+                "The installed updates that only a reboot puts into use. Absent if the server needs no reboot."),
+            Field("isGoingDown", "True from the beginning of an orderly shutdown or reboot until the agent is back. Absent otherwise."),
+            Field("evacuated", "The evacuated virtual machines that run on other servers now, ordered by name. Absent if there are none."),
             Field("peerAddress", "The server's `HOST:PORT` on the peer network."),
             Field("apiAddress", "The `HOST:PORT` of the server's query port."),
             Field(

@@ -21,7 +21,8 @@ extension API {
             .delete, "/v1/tasks/{id}", "Cancels a task that has not ended.",
             """
             A task that is still `waiting` ends immediately. If a start is cancelled, its new domain is destroyed. A migration can be \
-            cancelled until the target takes over. Any other running task cannot be cancelled.
+            cancelled until the target takes over. An evacuation, a return or a rolling reboot ends with its unfinished migrations. Any \
+            other running task cannot be cancelled.
             """,
             problems: [.notFound, .conflict])
     }

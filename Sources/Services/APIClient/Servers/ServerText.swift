@@ -6,8 +6,9 @@ package enum ServerText {
         var table = TextTable([
             .init("NAME"), .init("STATUS", isStatus: true), .init("ROLES"), .init("MASTER"), .init("VOTES"), .init("VMS", .right),
             .init("MEMORY", .right),
-            .init("FREE", .right), .init("QUERY"), .init("VCPUS", .right, isWide: true), .init("FREE VCPUS", .right, isWide: true),
-            .init("AGENT", isWide: true), .init("HYPERVISOR", isWide: true), .init("CPU", isWide: true), .init("PEERS", isWide: true),
+            .init("FREE", .right), .init("XEN"), .init("OVM"), .init("REBOOT"), .init("QUERY"), .init("VCPUS", .right, isWide: true),
+            .init("FREE VCPUS", .right, isWide: true),
+            .init("CPU", isWide: true), .init("PEERS", isWide: true),
             .init("ID", .right, isWide: true),
         ])
         for server in servers {
@@ -15,8 +16,9 @@ package enum ServerText {
                 server.name, server.status, server.roles.joined(separator: ","), server.isMaster ? "yes" : "",
                 server.isVoter == true ? "yes" : "", String(server.machineCount),
                 QuantityText.memory(mebibytes: server.capacity.memoryMiB), free(on: server),
+                server.facts?.hypervisor ?? "-", server.session?.agentVersion ?? "-", MaintenanceText.reboot(of: server) ?? "",
                 server.apiAddress, String(server.capacity.virtualCPUs), String(server.free.virtualCPUs),
-                server.session?.agentVersion ?? "-", server.facts?.hypervisor ?? "-", server.facts?.processor?.model ?? "-",
+                server.facts?.processor?.model ?? "-",
                 server.peerAddress, String(server.id),
             ])
         }
@@ -35,6 +37,8 @@ package enum ServerText {
                 "to do",
                 "A disk write takes \(time) ms, which would slow down a failover. Move the agent's data directory to a faster disk.")
         }
+        list.add("reboot", MaintenanceText.reboot(of: server))
+        list.add("evacuated", server.evacuated?.joined(separator: ", "))
         list.add("roles", server.roles.joined(separator: ", "))
         list.add("addresses", "peers \(server.peerAddress), query \(server.apiAddress)")
         // People compare this when they log in from a new computer.
@@ -108,7 +112,7 @@ package enum ServerText {
         }
         let count = QuantityText.count(server.machineCount, "virtual machine")
         var outlook = machines.count == 1 ? "\(machines[0].name) would fit on another server." : "Each of them would fit on another server."
-        var advice = "To move a running machine, run `ovm vm migrate NAME`."
+        var advice = "To move the running machines, run `ovm server maintenance on \(name) --evacuate`."
         if let first = stuck.first?.name {
             let many = stuck.count == machines.count ? "any of them" : "\(stuck.count) of them"
             outlook = "No other server can take \(stuck.count == 1 ? first : many)."

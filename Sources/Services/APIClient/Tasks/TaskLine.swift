@@ -39,8 +39,12 @@ package struct TaskLine: Hashable, Sendable {
     /// The phases in which the task makes no progress.
     private static let idlePhases: Set = [TaskPhase.retrying.rawValue, TaskPhase.serverSilent.rawValue]
 
+    /// The tasks that consist of other tasks. Their cause says what they do now.
+    private static let jobs = [PoolTaskKind.evacuate, .bringBack, .shutDownServer, .rebootPool, .balance].map(\.rawValue)
+
     /// The reason why the task has not started, repeats a step or waits for its server; nil while the task makes progress.
     private static func causeOfDelay(_ task: TaskDocument) -> String? {
+        if jobs.contains(task.kind) { return task.hasEnded ? nil : task.wholeCause }
         let isIdle = task.progress.map { idlePhases.contains($0.phase) } ?? false
         return task.status == PoolTaskState.waiting.rawValue || isIdle ? task.wholeCause : nil
     }

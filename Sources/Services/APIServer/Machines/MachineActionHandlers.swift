@@ -77,7 +77,12 @@ struct MachineActionHandlers: Handlers {
 
     /// Writes a command that starts a task. The answer is 202 with the path of the task.
     func beginTask(_ operation: MachineRequest, _ request: APIRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
-        let written = try await writes.write(.machine(try References.machine(request), operation), for: request)
+        try await beginTask(.machine(try References.machine(request), operation), request)
+    }
+
+    /// Writes a command that always begins a task, and answers with the task.
+    func beginTask(_ command: PoolCommand, _ request: APIRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        let written = try await writes.write(command, for: request)
         guard case .task(let id) = written.result else {
             throw APIRefusal(
                 .internalError, cause: "Because of an internal error, the pool did not report whether it started a task for this request.",

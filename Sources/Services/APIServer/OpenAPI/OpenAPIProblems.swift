@@ -191,6 +191,9 @@ enum OpenAPIProblems {
             .serverInUse,
             .serverHasMachines(server: "beta", count: 1, vms: ["web01"], rest: 0, remedy: Message.migrateOrStopFirst(vm: "web01"))),
         "declareServerDead": PoolRefusal(.serverAlive, .serverWasJustReachable(server: "beta")),
+        "evacuateServer": PoolRefusal(.maintenanceRefused, .serverHasTask(server: "bravo", task: 12)),
+        "returnMachines": PoolRefusal(.maintenanceRefused, .serverHasTask(server: "bravo", task: 12)),
+        "rebootPool": PoolRefusal(.maintenanceRefused, .poolIsRebooting(task: 12)),
         "renameServer": PoolRefusal(.serverNameTaken, .serverNameInUse(server: "bravo")),
         "join": PoolRefusal(.serverNameTaken, .serverExists(server: "alpha")),
     ]

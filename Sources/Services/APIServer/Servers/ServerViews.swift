@@ -76,6 +76,10 @@ extension ServerDocument {
         (isVoter, remedy) = (voters?.contains(server.id), blocked?.remedy)
         let failed = FailedCheckDocument.list(of: server, state)
         failedChecks = failed.isEmpty ? nil : failed
+        let (reasons, away) = (server.maintenance.rebootReasons, state.machines(awayFrom: server))
+        rebootReasons = reasons.isEmpty ? nil : reasons.map(\.rawValue)
+        isGoingDown = server.maintenance.isGoingDown ? true : nil
+        evacuated = away.isEmpty ? nil : away.map(\.name).sorted().map(\.text)
     }
 
     private static func unmanagedDomains(of server: Server, _ state: PoolView) -> [UnmanagedDomainDocument] {

@@ -114,6 +114,7 @@ extension TaskDocument {
             status: task.state.rawValue, cause: shown.sentence, startedAt: APITime(task.startedAt),
             endedAt: task.endedAt.map { APITime($0) })
         (code, arguments, remedy) = (task.cause.isEmpty ? nil : task.cause.code, task.cause.argumentsDocument, shown.remedy)
+        if let job = state.maintenanceJob(task.id) { progress = TaskProgressDocument(job, state) }
         guard task.state == .running, let placement = task.machine.flatMap({ state.machine($0) })?.placement,
             placement.order?.task == task.id, !state.directory[placement.server].isHeard
         else { return }

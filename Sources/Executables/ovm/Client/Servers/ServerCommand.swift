@@ -7,13 +7,14 @@ struct ServerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "server", abstract: "Manage the servers of the pool.",
         subcommands: [
-            List.self, Show.self, ServerTopCommand.self, ServerUsageCommand.self, Maintenance.self, ServerDeclareDeadCommand.self,
+            List.self, Show.self, ServerTopCommand.self, ServerUsageCommand.self, ServerMaintenanceCommand.self,
+            ServerDeclareDeadCommand.self,
             Rename.self, Remove.self,
         ])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "ls", abstract: "List the servers.",
+            commandName: "ls", abstract: "List the servers, with their versions and their need for a reboot.",
             discussion: """
                   ovm server ls
                   ovm server ls -o wide
@@ -47,37 +48,6 @@ struct ServerCommand: AsyncParsableCommand {
             try await ClientSession.look(options, watch) { client, console in
                 let server = try await client.server(name)
                 try console.show(server) { ServerText.properties(of: server) }
-            }
-        }
-    }
-
-    struct Maintenance: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            commandName: "maintenance", abstract: "Turn maintenance mode on or off for a server.",
-            discussion: """
-                The pool starts no virtual machines on a server in maintenance mode. Virtual machines that are already on the server keep \
-                running, and the command lists them. To empty the server, move them with `ovm vm migrate`.
-
-                  ovm server maintenance on alpha --reason "new memory"
-                  ovm vm migrate web01
-                  ovm server maintenance off alpha
-                """)
-
-        /// The two states.
-        enum Switch: String, ExpressibleByArgument, CaseIterable, Sendable {
-            case on
-            case off
-        }
-
-        @OptionGroup var options: ClientOptions
-        @OptionGroup var reason: ReasonOption
-        @Argument(help: "Whether to turn maintenance mode on or off.") var state: Switch
-        @Argument(help: "The server's name.", completion: .serverNames) var name: String
-
-        func run() async throws {
-            try await ClientSession.run(options, reason: reason.reason) { client, console in
-                let server = try await client.setMaintenance(state == .on, of: name)
-                try console.show(server) { ServerText.maintenance(of: server) }
             }
         }
     }

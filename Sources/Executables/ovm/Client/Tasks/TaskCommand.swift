@@ -97,6 +97,9 @@ struct TaskCommand: AsyncParsableCommand {
                 If you cancel a migration, the virtual machine stays on its old server. Once the target server has taken over, it is too \
                 late to cancel.
 
+                If you cancel an evacuation or a rolling reboot, its unfinished migrations are cancelled, and its server stays in \
+                maintenance.
+
                   ovm task cancel 42 --reason "wrong server"
                 """)
 

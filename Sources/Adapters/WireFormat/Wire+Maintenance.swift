@@ -1,0 +1,132 @@
+import PoolModel
+import SwiftProtobuf
+
+extension WireMaintain {
+    init(_ command: MaintenanceCommand) {
+        self.init()
+        switch command {
+        case .evacuate(let server): evacuate = WireField.text(server)
+        case .bringBack(let server): bringBack = WireField.text(server)
+        case .rebootPool(let wish):
+            rebootPool = .with {
+                $0.servers = wish.servers.map { WireField.text($0) }
+                ($0.isOnlyIfNeeded, $0.mayShutDown, $0.timeoutSeconds) = (wish.isOnlyIfNeeded, wish.mayShutDown, Int64(wish.timeoutSeconds))
+            }
+        case .advance(let task, let step, let next):
+            advance = .with { ($0.task, $0.step, $0.next) = (task.number, Int64(step), next?.number ?? 0) }
+        case .giveUp(let task, let step, let cause):
+            giveUp = .with { ($0.task, $0.step, $0.cause) = (task.number, Int64(step), WireMessage(cause)) }
+        case .report(let server, let session, let word):
+            (report.server, report.session) = (server.number, session.number)
+            switch word {
+            case .goingDown(let mayMigrate): report.goingDown = mayMigrate
+            case .rebootFailed(let cause): report.rebootFailed = WireMessage(cause)
+            case .rebootReasons(let reasons): report.rebootReasons = .with { $0.words = reasons.map(\.rawValue) }
+            }
+        }
+    }
+
+    func model() throws(WireError) -> MaintenanceCommand {
+        switch kind {
+        case .evacuate(let server): return .evacuate(try WireField.member(server))
+        case .bringBack(let server): return .bringBack(try WireField.member(server))
+        case .rebootPool(let wire):
+            guard wire.servers.count <= PoolLimits.servers else { throw .outOfRange("reboot_pool.servers") }
+            return .rebootPool(
+                PoolReboot(
+                    servers: try wire.servers.converted(WireField.member), isOnlyIfNeeded: wire.isOnlyIfNeeded,
+                    mayShutDown: wire.mayShutDown,
+                    timeoutSeconds: try WireField.amount(wire.timeoutSeconds, "reboot_pool.timeout_seconds")))
+        case .advance(let wire):
+            return .advance(TaskID(wire.task), step: try WireField.amount(wire.step, "job.step"), next: optionalServer(wire.next))
+        case .giveUp(let wire):
+            return .giveUp(TaskID(wire.task), step: try WireField.amount(wire.step, "job.step"), cause: try wire.cause.model())
+        case .report(let wire):
+            return .report(try WireField.server(wire.server, "power_report.server"), SessionNumber(wire.session), try wire.model())
+        case nil: throw .unknown("maintain.kind")
+        }
+    }
+}
+
+/// No server has the number 0.
+private func optionalServer(_ number: UInt64) -> ServerID? { number == 0 ? nil : ServerID(number) }
+
+private func reasons(_ words: [String]) throws(WireError) -> [RebootReason] {
+    try words.converted { (word) throws(WireError) in
+        guard let reason = RebootReason(rawValue: word) else { throw .unknown("reboot_reasons") }
+        return reason
+    }
+}
+
+extension WirePowerReport {
+    fileprivate func model() throws(WireError) -> PowerReport {
+        switch word {
+        case .goingDown(let mayMigrate): return .goingDown(mayMigrate: mayMigrate)
+        case .rebootFailed(let cause): return .rebootFailed(cause: try cause.model())
+        case .rebootReasons(let wire): return .rebootReasons(try reasons(wire.words))
+        case nil: throw .unknown("power_report.word")
+        }
+    }
+}
+
+extension WireServerMaintenance {
+    init(_ maintenance: ServerMaintenance) {
+        self.init()
+        evacuated = maintenance.evacuated.map(\.number)
+        (isShuttingDown, isRebootOrdered) = (maintenance.isShuttingDown, maintenance.isRebootOrdered)
+        rebootReasons = maintenance.rebootReasons.map(\.rawValue)
+    }
+
+    func model() throws(WireError) -> ServerMaintenance {
+        var maintenance = ServerMaintenance()
+        maintenance.evacuated = evacuated.map(VirtualMachineID.init)
+        (maintenance.isShuttingDown, maintenance.isRebootOrdered) = (isShuttingDown, isRebootOrdered)
+        maintenance.rebootReasons = try reasons(rebootReasons)
+        return maintenance
+    }
+}
+
+extension WireMaintenanceJob {
+    init(_ job: MaintenanceJob) {
+        self.init()
+        (task, kind, atOnce, stage) = (job.task.number, job.kind.rawValue, Int64(job.atOnce), job.stage.rawValue)
+        (server, step, moved) = (job.server?.number ?? 0, Int64(job.step), Int64(job.moved))
+        planned = job.planned.map { move in
+            .with { ($0.machine, $0.source, $0.target) = (move.machine.number, move.source?.number ?? 0, move.target?.number ?? 0) }
+        }
+        running = job.running.map { part in .with { ($0.machine, $0.task) = (part.machine.number, part.task.number) } }
+        (retried, failed, toStop) = (job.retried.map(\.number), job.failed.map(\.number), job.toStop.map(\.number))
+        failure = WireMessage(job.failure)
+        guard let known = job.reboot else { return }
+        (reboot.remaining, reboot.done) = (known.remaining.map(\.number), known.done.map(\.number))
+        (reboot.mayShutDown, reboot.wasInMaintenance) = (known.mayShutDown, known.wasInMaintenance)
+        reboot.timeoutSeconds = Int64(known.timeoutSeconds)
+        if let boot = known.formerBoot { reboot.formerBoot = WireUuid(boot) }
+        if let facts = known.formerFacts { reboot.formerFacts = WireFacts(facts) }
+    }
+
+    func model() throws(WireError) -> MaintenanceJob {
+        guard let kind = PoolTaskKind(rawValue: kind), let stage = MaintenanceJob.Stage(rawValue: stage) else { throw .unknown("job.kind") }
+        var job = MaintenanceJob(
+            task: TaskID(task), kind: kind, atOnce: try WireField.amount(atOnce, "job.at_once"), stage: stage,
+            server: optionalServer(server))
+        (job.step, job.moved) = (try WireField.amount(step, "job.step"), try WireField.amount(moved, "job.moved"))
+        job.planned = planned.map {
+            PlannedMove(machine: VirtualMachineID($0.machine), source: optionalServer($0.source), target: optionalServer($0.target))
+        }
+        job.running = running.map { MaintenanceJob.Part(machine: VirtualMachineID($0.machine), task: TaskID($0.task)) }
+        job.retried = retried.map(VirtualMachineID.init)
+        job.failed = failed.map(VirtualMachineID.init)
+        job.toStop = toStop.map(VirtualMachineID.init)
+        job.failure = try failure.model()
+        guard hasReboot else { return job }
+        var known = RollingReboot(
+            remaining: try WireField.servers(reboot.remaining, "job.remaining"), mayShutDown: reboot.mayShutDown,
+            timeoutSeconds: try WireField.amount(reboot.timeoutSeconds, "job.timeout_seconds"))
+        (known.done, known.wasInMaintenance) = (try WireField.servers(reboot.done, "job.done"), reboot.wasInMaintenance)
+        if reboot.hasFormerBoot { known.formerBoot = reboot.formerBoot.model }
+        if reboot.hasFormerFacts { known.formerFacts = try reboot.formerFacts.model() }
+        job.reboot = known
+        return job
+    }
+}

@@ -1,0 +1,154 @@
+import MachineLifecycle
+import Placement
+package import PoolModel
+
+/// The forecast for the evacuation of one server.
+package struct EvacuationPlan: Hashable, Sendable {
+    package struct Departure: Hashable, Sendable {
+        package let machine: VirtualMachineName
+        package let target: ServerName
+        /// Whether the guest keeps running during the migration.
+        package let isLive: Bool
+    }
+
+    package struct Stay: Hashable, Sendable {
+        package let id: VirtualMachineID
+        package let machine: VirtualMachineName
+        package let cause: Message
+        /// Whether a rolling reboot could shut the machine down and start it again.
+        package let canRestart: Bool
+    }
+
+    package let server: ServerName
+    /// In the order of the migrations.
+    package var leaving: [Departure] = []
+    package var staying: [Stay] = []
+
+    /// The reason why a rolling reboot cannot take this server. Nil if it can.
+    package func obstacle(mayShutDown: Bool) -> Message? {
+        let stuck = staying.filter { !mayShutDown || !$0.canRestart }
+        guard !stuck.isEmpty else { return nil }
+        return .rebootNeedsEmptyServer(
+            server: server, vms: stuck.prefix(PoolLimits.shortListLength).map(\.machine), count: stuck.count,
+            restartable: stuck.allSatisfy(\.canRestart))
+    }
+}
+
+/// Forecasts evacuations and rolling reboots.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct EvacuationReview {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    /// Begins all migrations on a copy of the state, so that each machine finds only the room that the former ones have left.
+    func plan(of server: Server) -> EvacuationPlan {
+        var plan = EvacuationPlan(server: server.name)
+        var copy = state
+        copy.serverTable.changeMaintenance(of: server.id, at: state.appliedIndex) { $0.isShuttingDown = true }
+        let machines = state.machines(on: server.id).compactMap { state.machines[$0] }
+        for machine in machines.sorted(by: VirtualMachine.leavesBefore) where machine.intent != .stopped && machine.intent != .suspended {
+            do throws(Refused) {
+                let (target, isLive) = try EvacuationReview(copy).destination(of: machine, from: server)
+                plan.leaving.append(EvacuationPlan.Departure(machine: machine.name, target: target.name, isLive: isLive))
+                guard machine.migration == nil else { continue }
+                copy.machines.replace(
+                    machine.migrate(to: target.id, isLive: isLive, bandwidth: nil, task: TaskID(0), copy.directory).machine)
+            } catch {
+                // No machine starts on a server that stays in maintenance.
+                let canRestart = machine.status == .running && !machine.isLocked && !server.isInMaintenance
+                plan.staying.append(
+                    EvacuationPlan.Stay(id: machine.id, machine: machine.name, cause: error.refusal.message, canRestart: canRestart))
+            }
+        }
+        return plan
+    }
+
+    private func destination(of machine: VirtualMachine, from server: Server) throws(Refused) -> (target: Server, isLive: Bool) {
+        if let migration = machine.migration, let target = state.servers[migration.target] { return (target, migration.isLive) }
+        guard state.directory[server.id].isHeard, let outlook = state.placer.migrationOutlook(of: machine, to: nil) else {
+            throw Refused(.machineStateForbids, .sourceUnreachable(server: server.name, vm: machine.name))
+        }
+        if !machine.isBusy { _ = try OperationReview(state).machine(machine.id, for: .migrate) }
+        let others = outlook.decision.verdicts.filter { $0.server != server.id }
+        guard !others.isEmpty else { throw Refused(.noServerFits, .noOtherServer) }
+        let decision = PlacementDecision(chosen: outlook.decision.chosen, verdicts: others)
+        return (try state.placer.chosen(for: machine, decision, nil), outlook.isLive)
+    }
+
+    /// The servers that a rolling reboot takes, by name. Empty if none needs a reboot.
+    func servers(of wish: PoolReboot) throws(Refused) -> [Server] {
+        guard PoolReboot.timeouts.contains(wish.timeoutSeconds) else {
+            throw Refused(
+                .invalidValue, .rebootTimeoutOutOfRange(least: PoolReboot.timeouts.lowerBound, limit: PoolReboot.timeouts.upperBound))
+        }
+        var named: Set<ServerID> = []
+        for reference in wish.servers { named.insert(try state.serverTable.existing(reference).id) }
+        return state.activeServers.filter { server in
+            (named.isEmpty || named.contains(server.id)) && (!wish.isOnlyIfNeeded || !server.maintenance.rebootReasons.isEmpty)
+        }.sorted { $0.name < $1.name }
+    }
+
+    /// The reason why no rolling reboot of these servers can begin, apart from their machines and the majority. Nil if there is none.
+    func obstacle(toRebooting servers: [Server]) -> Message? {
+        if let other = state.maintenanceJobs.first(where: { $0.reboot != nil }) { return .poolIsRebooting(task: other.task) }
+        guard !servers.isEmpty else { return .noServerNeedsReboot }
+        for server in servers {
+            guard state.directory[server.id].isHeard, !server.maintenance.isGoingDown else {
+                return .cannotRebootSilent(server: server.name)
+            }
+            if let other = state.maintenanceJob(of: server.id) { return .serverHasTask(server: server.name, task: other.task) }
+        }
+        return nil
+    }
+}
+
+extension PoolState {
+    /// The jobs that have not ended, oldest first.
+    package var maintenanceJobs: [MaintenanceJob] { jobs.all }
+
+    /// The job that empties, reboots or fills a server now. A server has at most one.
+    package func maintenanceJob(of server: ServerID) -> MaintenanceJob? { jobs.all.first { $0.server == server } }
+
+    package func nextAction(of job: MaintenanceJob) -> JobAction { JobReview(self).action(of: job) }
+
+    /// The reason why the pool would have no majority without a server. Nil if it would have one.
+    ///
+    /// - Parameter isFollowing: whether a voter has the log, as far as the caller knows.
+    package func majorityObstacle(without server: ServerID, voters: [ServerID], isFollowing: (ServerID) -> Bool) -> Message? {
+        let left = voters.count {
+            $0 != server && directory[$0].isHeard && servers[$0]?.maintenance.isGoingDown == false && isFollowing($0)
+        }
+        guard left * 2 <= voters.count else { return nil }
+        return .rebootLosesMajority(server: directory[server].name, left: left, voters: voters.count)
+    }
+}
+
+// The forecasts name all machines of a server. So readers of a part of the pool get none.
+extension PoolView {
+    package func evacuationPlan(of server: Server) -> EvacuationPlan? { isComplete ? EvacuationReview(state).plan(of: server) : nil }
+
+    /// Forecasts a rolling reboot. That runs Placement for each machine of the pool, so it belongs outside the event loop.
+    ///
+    /// - Returns: the servers in the order of their turns, and all reasons against the reboot.
+    package func rebootPlan(
+        of wish: PoolReboot, voters: [ServerID], master: ServerID?
+    ) throws(Refused) -> (servers: [EvacuationPlan], obstacles: [Message])? {
+        guard isComplete else { return nil }
+        let review = EvacuationReview(state)
+        let chosen = try review.servers(of: wish)
+        let plans = (chosen.filter { $0.id != master } + chosen.filter { $0.id == master }).map(review.plan)
+        let majority = chosen.lazy.compactMap { state.majorityObstacle(without: $0.id, voters: voters) { _ in true } }.first
+        let obstacles = [review.obstacle(toRebooting: chosen), majority] + plans.map { $0.obstacle(mayShutDown: wish.mayShutDown) }
+        return (plans, obstacles.compactMap { $0 })
+    }
+
+    package func maintenanceJob(of server: ServerID) -> MaintenanceJob? { isComplete ? state.maintenanceJob(of: server) : nil }
+    package func maintenanceJob(_ task: TaskID) -> MaintenanceJob? { isComplete ? state.jobs[task] : nil }
+
+    /// The evacuated machines of a server that run on other servers now.
+    package func machines(awayFrom server: Server) -> [VirtualMachine] {
+        server.maintenance.evacuated.compactMap { machine($0) }.filter { ($0.placement?.server ?? server.id) != server.id }
+    }
+}

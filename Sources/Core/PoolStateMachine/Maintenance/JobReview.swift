@@ -1,0 +1,151 @@
+import MachineLifecycle
+package import PoolModel
+
+/// The next thing that a maintenance job does.
+package enum JobAction: Hashable, Sendable {
+    /// Takes the result of a task that the job has begun.
+    case collect(MaintenanceJob.Part)
+    case migrate(PlannedMove)
+    case stop(VirtualMachineID)
+    case endStage
+    case fail(Message)
+    /// Tasks of the job run. They have their own time limits.
+    case work
+    /// The job fails with this cause if nothing changes within the limit.
+    case wait(Message, limit: Duration)
+}
+
+/// Decides the next action of a maintenance job from the state alone. The master asks to learn whether a step is due, and the state
+/// machine asks again when it applies the step. No question runs Placement, because the master asks after each change.
+///
+/// It has a copy of the state. It must be gone before the state changes, or the change would copy the tables.
+struct JobReview {
+    private let state: PoolState
+
+    init(_ state: PoolState) { self.state = state }
+
+    /// The time for a silent server to come back.
+    private static let silenceLimit = Duration.seconds(60)
+    /// The time for other operations of machines to end, and for machines to start again. It covers all attempts of an automatic start.
+    private static let busyLimit = Duration.seconds(600)
+
+    func action(of job: MaintenanceJob) -> JobAction {
+        if let part = job.running.first(where: { state.tasks[$0.task]?.state.hasEnded ?? true }) { return .collect(part) }
+        guard let server = job.server.flatMap({ state.servers[$0] }) else { return job.stage == .choosing ? turn(of: job) : moves(of: job) }
+        guard !server.isRemoved else { return .fail(.serverIsGone) }
+        if job.stage == .rebooting, let reboot = job.reboot { return health(of: server, reboot) }
+        let isHeard = state.directory[server.id].isHeard
+        if job.kind == .shutDownServer, !isHeard || !server.maintenance.isShuttingDown {
+            return .fail(.wentDownEarly(server: server.name))
+        }
+        guard isHeard else { return .wait(silence(of: server.id), limit: Self.silenceLimit) }
+        switch job.stage {
+        case .leaving: return departures(from: server, job)
+        case .stopping: return stops(on: server, job)
+        case .emptied:
+            let left = state.machines(on: server.id)
+            return left.isEmpty ? .endStage : .fail(.machinesCannotLeave(server: server.name, vms: names(left), count: left.count))
+        case .choosing, .rebooting, .moving: return moves(of: job)
+        }
+    }
+
+    /// The names of the first machines, for a message.
+    func names(_ ids: [VirtualMachineID]) -> [VirtualMachineName] {
+        ids.prefix(PoolLimits.shortListLength).compactMap { state.machines[$0]?.name }
+    }
+
+    private func silence(of server: ServerID) -> Message { state.directory[server].silenceAndRemedy }
+
+    /// A rolling reboot goes on only while all of its servers work.
+    private func turn(of job: MaintenanceJob) -> JobAction {
+        for id in (job.reboot?.done ?? []) + (job.reboot?.remaining ?? []) {
+            guard let server = state.servers[id], !server.isRemoved else { return .fail(.serverIsGone) }
+            guard state.directory[id].isHeard, !server.maintenance.isGoingDown else {
+                return .wait(silence(of: id), limit: Self.silenceLimit)
+            }
+            if let other = state.maintenanceJob(of: id) {
+                return .wait(.serverHasTask(server: server.name, task: other.task), limit: Self.busyLimit)
+            }
+        }
+        return .endStage
+    }
+
+    /// The largest machine leaves first, while the other servers have the most room.
+    private func departures(from server: Server, _ job: MaintenanceJob) -> JobAction {
+        guard job.running.count < job.atOnce else { return .work }
+        let settled = Set(job.failed + job.toStop + job.running.map(\.machine))
+        let left = state.machines(on: server.id).filter { !settled.contains($0) }.compactMap { state.machines[$0] }
+        if let next = left.filter({ !$0.isBusy }).min(by: VirtualMachine.leavesBefore) { return .migrate(PlannedMove(machine: next.id)) }
+        return wait(for: left.map(\.id) + state.machines(comingTo: server.id) + state.machines(leavingLeftoversOn: server.id), job)
+    }
+
+    /// A rolling reboot stops its machines in reverse start order. A shutdown has no time for that.
+    private func stops(on server: Server, _ job: MaintenanceJob) -> JobAction {
+        let left = job.toStop.compactMap { state.machines[$0] }.filter { $0.placement?.server == server.id }
+        let open = left.filter { $0.isBusy || $0.status == .running && (job.reboot == nil || !$0.isLocked) }
+        let highest = open.map(\.autostart.order).max()
+        if let next = open.first(where: { !$0.isBusy && (job.reboot == nil || $0.autostart.order == highest) }) { return .stop(next.id) }
+        return wait(for: open.map(\.id), job)
+    }
+
+    private func moves(of job: MaintenanceJob) -> JobAction {
+        if job.running.count < job.atOnce, let next = job.planned.first(where: { state.machines[$0.machine]?.isBusy != true }) {
+            return .migrate(next)
+        }
+        guard job.running.isEmpty, job.planned.isEmpty else { return wait(for: job.planned.map(\.machine), job) }
+        // The next server may have the partner of a machine that was shut down.
+        let starting = job.toStop.compactMap { state.machines[$0] }.filter { $0.awaitedStart != nil }
+        if let machine = starting.first(where: { $0.awaitedStart?.isGivenUp == true }) {
+            return .fail(.notStartedAgain(vm: machine.name, cause: machine.cause))
+        }
+        return starting.first.map { .wait(.notStartedAgain(vm: $0.name), limit: Self.busyLimit) } ?? .endStage
+    }
+
+    private func wait(for busy: [VirtualMachineID], _ job: MaintenanceJob) -> JobAction {
+        for part in job.running {
+            guard let server = state.machines[part.machine]?.placement?.server, !state.directory[server].isHeard else { continue }
+            return .wait(silence(of: server), limit: Self.silenceLimit)
+        }
+        guard job.running.isEmpty else { return .work }
+        return busy.isEmpty ? .endStage : .wait(.machinesAreBusy(vms: names(busy), count: busy.count), limit: Self.busyLimit)
+    }
+
+    private func health(of server: Server, _ reboot: RollingReboot) -> JobAction {
+        let limit = Duration.seconds(reboot.timeoutSeconds)
+        if let cause = server.blockedReason { return .wait(cause, limit: limit) }
+        guard !server.maintenance.isGoingDown, state.directory[server.id].isHeard else {
+            return .wait(.notBackFromReboot(server: server.name), limit: limit)
+        }
+        guard server.boot != reboot.formerBoot else { return .fail(.agentRestartedWithoutReboot(server: server.name)) }
+        let missing = reboot.formerFacts.map { missingParts(of: server, since: $0) } ?? []
+        return missing.isEmpty ? .endStage : .wait(.missingAfterReboot(server: server.name, names: missing), limit: limit)
+    }
+
+    /// The names of the repositories, shared storage roots and bridges that a server had before its reboot, and lacks now.
+    private func missingParts(of server: Server, since former: ServerFacts) -> [String] {
+        guard let facts = server.facts else { return [] }
+        let repositories = state.repositories.values.filter { repository in
+            let identity = repository.place.identity
+            let worked = former.repositories.contains { $0.identity == identity } && !former.failedChecks.repositories.contains(identity)
+            return worked && (!server.sees(identity) || facts.failedChecks.repositories.contains(identity))
+        }
+        let roots = former.storageRoots.filter { root in
+            root.isShared && !facts.storageRoots.contains { $0.isShared && ($0.path == root.path || $0.identity ?? "" == root.identity) }
+        }
+        // Programs make and remove bridges without a card at any time.
+        let bridges = former.bridges.filter { bridge in !bridge.cards.isEmpty && !facts.bridges.contains { $0.name == bridge.name } }
+        return repositories.sorted { $0.id < $1.id }.map(\.name.text) + roots.map(\.path) + bridges.map(\.name)
+    }
+}
+
+extension VirtualMachine {
+    /// Whether an operation of the placed machine is under way, after which the machine may be able to migrate.
+    var isBusy: Bool {
+        guard let placement else { return false }
+        return placement.order != nil || placement.formerSize != nil || ![.running, .paused, .error].contains(status)
+    }
+
+    static func leavesBefore(_ one: VirtualMachine, _ other: VirtualMachine) -> Bool {
+        (other.requirements.memory, one.id) < (one.requirements.memory, other.id)
+    }
+}

@@ -1,0 +1,147 @@
+import MachineLifecycle
+import Placement
+import PoolModel
+
+// The steps of maintenance jobs.
+extension PoolState {
+    /// Takes actions until one begins a task, or until the job must wait. A task has the number of its entry, so a step begins at most one.
+    mutating func advance(_ former: MaintenanceJob, next: ServerID?) {
+        var job = former
+        job.step += 1
+        var cause: Message?
+        actions: while jobs[job.task] != nil {
+            switch nextAction(of: job) {
+            case .collect(let part): collect(part, &job)
+            case .migrate(let move): if migrate(move, &job) { break actions }
+            case .stop(let id):
+                guard let machine = machines[id] else { break actions }
+                var awaited = AwaitedStart(sharedRoots: MachineTable.sharedRoots(of: machine, job.server.flatMap { servers[$0]?.facts }))
+                awaited.isFailover = true
+                machines.commit(machine.stopUntilRestart(awaited, task: context.newTask, directory), &context)
+                job.running.append(MaintenanceJob.Part(machine: id, task: context.newTask))
+                break actions
+            case .endStage:
+                // Only the master knows who has the log. Its word counts for the stage that it has seen.
+                guard !job.stage.needsMaster || job.stage == former.stage && job.server == former.server else { break actions }
+                if !endStage(of: &job, next: next) { break actions }
+            case .fail(let cause): end(job, .failed, cause: cause)
+            case .wait(let obstacle, _):
+                if job.stage != .rebooting { cause = .jobWaits(progress: JobReport(job, self).progress, cause: obstacle) }
+                break actions
+            case .work: break actions
+            }
+        }
+        jobs.store(job, cause: cause ?? JobReport(job, self).progress, &context)
+    }
+
+    private mutating func collect(_ part: MaintenanceJob.Part, _ job: inout MaintenanceJob) {
+        job.running.removeAll { $0 == part }
+        guard let task = tasks[part.task], job.stage != .stopping else { return }
+        guard task.state != .done else {
+            job.moved += 1
+            return
+        }
+        let cause = Message.migrationOfJobFailed(vm: task.subjectName, cause: task.cause)
+        // A stop has cancelled the migration.
+        guard task.state == .failed || machines[part.machine]?.intent == .running else { return }
+        guard job.reboot == nil else { return end(job, .failed, cause: cause) }
+        // The cause may be the target, and the second attempt may get another one.
+        guard job.stage == .leaving, task.state == .failed, !job.retried.contains(part.machine) else {
+            return job.giveUp(part.machine, cause: cause)
+        }
+        job.retried.append(part.machine)
+    }
+
+    /// - Returns: whether a migration has begun.
+    private mutating func migrate(_ move: PlannedMove, _ job: inout MaintenanceJob) -> Bool {
+        job.planned.removeAll { $0 == move }
+        guard let source = machines[move.machine]?.placement?.server, source != move.target, source == move.source ?? source else {
+            return false
+        }
+        do throws(Refused) {
+            let step = try OperationReview(self).migrate(move.machine, MigrationRequest(target: move.target))
+            machines.commit(step, &context)
+        } catch {
+            job.giveUp(move.machine, cause: error.refusal.message)
+            if job.reboot != nil, job.stage == .leaving { end(job, .failed, cause: error.refusal.message) }
+            return false
+        }
+        job.running.append(MaintenanceJob.Part(machine: move.machine, task: context.newTask))
+        // A machine that waits for the end of another server's maintenance returns there.
+        let hasHome = servers.values.contains { $0.isInMaintenance && !$0.isRemoved && $0.maintenance.evacuated.contains(move.machine) }
+        if job.stage == .leaving, !hasHome {
+            serverTable.changeMaintenance(of: source, at: appliedIndex) { maintenance in
+                if !maintenance.evacuated.contains(move.machine) { maintenance.evacuated.append(move.machine) }
+            }
+        }
+        return true
+    }
+
+    /// - Returns: whether the job may take another action in this step.
+    private mutating func endStage(of job: inout MaintenanceJob, next: ServerID?) -> Bool {
+        guard var reboot = job.reboot else {
+            if job.kind == .shutDownServer, job.stage == .leaving {
+                beginStops(&job)
+            } else {
+                let (state, cause) = JobReport(job, self).result
+                end(job, state, cause: cause)
+            }
+            return true
+        }
+        guard let server = (job.server ?? next).flatMap({ servers[$0] }), reboot.remaining.contains(server.id) else { return false }
+        defer { job.reboot = reboot }
+        switch job.stage {
+        case .choosing:
+            let plan = EvacuationReview(self).plan(of: server)
+            if let obstacle = plan.obstacle(mayShutDown: reboot.mayShutDown) {
+                end(job, .failed, cause: obstacle)
+                return false
+            }
+            (job.stage, job.server, job.toStop, reboot.wasInMaintenance) = (
+                .leaving, server.id, plan.staying.map(\.id), server.isInMaintenance
+            )
+            setMaintenance(true, of: server.id)
+        case .leaving: job.stage = .stopping
+        case .stopping: job.stage = .emptied
+        case .emptied:
+            (job.stage, reboot.formerBoot, reboot.formerFacts) = (.rebooting, server.boot, server.facts)
+            serverTable.changeMaintenance(of: server.id, at: appliedIndex) { $0.isRebootOrdered = true }
+            context.note(.server, server.name.text, .serverGoingDown, .serverWillReboot(server: server.name))
+            return false
+        case .rebooting:
+            (job.stage, job.moved, reboot.formerBoot, reboot.formerFacts) = (.moving, 0, nil, nil)
+            guard !reboot.wasInMaintenance else { return true }
+            setMaintenance(false, of: server.id)
+            job.planned = server.maintenance.evacuated.map { PlannedMove(machine: $0, target: server.id) }
+        case .moving:
+            // A machine that finds its place taken runs well where it is.
+            if !job.failed.isEmpty { context.note(.server, server.name.text, .poolRebooting, JobReport(job, self).result.cause) }
+            if !reboot.wasInMaintenance {
+                serverTable.changeMaintenance(of: server.id, at: appliedIndex) { [failed = job.failed] in $0.evacuated = failed }
+            }
+            reboot.remaining.removeAll { $0 == server.id }
+            reboot.done.append(server.id)
+            (job.stage, job.server, job.moved, job.failed, job.failure, job.toStop) = (.choosing, nil, 0, [], .empty, [])
+            if reboot.remaining.isEmpty { end(job, .done, cause: .poolWasRebooted(servers: reboot.done.map { directory[$0].name })) }
+            return false
+        }
+        return true
+    }
+
+    /// Chooses the machines that a shutdown stops through the log: the protected ones that another server could start now. The others stay
+    /// in the log as running, so they start again after the boot.
+    mutating func beginStops(_ job: inout MaintenanceJob) {
+        job.stage = .stopping
+        job.toStop = (job.server.map(machines(on:)) ?? []).filter { id in
+            guard let machine = machines[id], machine.placement?.protection != .off else { return false }
+            return decidePlacement(for: machine).chosen != nil
+        }
+    }
+}
+
+extension MaintenanceJob {
+    fileprivate mutating func giveUp(_ machine: VirtualMachineID, cause: Message) {
+        if failed.isEmpty { failure = cause.bounded }
+        failed.append(machine)
+    }
+}

@@ -1,0 +1,22 @@
+import AgentPorts
+import Glibc
+import PoolModel
+import ServerEnvironment
+import SimulatedHost
+
+/// The reboot of a simulated host. The file `reboot-required` in the data directory stands for installed updates.
+struct SimulatedPower: PowerPort {
+    let host: SimulatedHypervisor
+    let directory: DataDirectory
+
+    private var mark: String { "\(directory.path)/reboot-required" }
+
+    func rebootReasons() async -> [RebootReason] { SystemFile.exists(mark) ? [.packages] : [] }
+
+    func reboot() async -> String? {
+        unlink(mark)
+        // The host waits for the end of the agent, as systemd does.
+        kill(getpid(), SIGUSR1)
+        return nil
+    }
+}

@@ -1,0 +1,48 @@
+package import APIDocuments
+
+/// Evacuations and rolling reboots as text for people.
+package enum MaintenanceText {
+    /// The machines that cannot leave come first, because the operator must decide about them.
+    package static func text(of plan: EvacuationPlanDocument) -> String {
+        guard !plan.leaving.isEmpty || !plan.staying.isEmpty else { return lines(["Server \(plan.server) has no virtual machines."]) }
+        var text: [String] = []
+        if !plan.staying.isEmpty {
+            text.append("\(QuantityText.count(plan.staying.count, "virtual machine")) cannot leave \(plan.server):")
+            text += plan.staying.map { "  \($0.name): \($0.cause.followed(by: $0.remedy))" }
+        }
+        if !plan.leaving.isEmpty {
+            text.append("\(QuantityText.count(plan.leaving.count, "virtual machine")) can leave \(plan.server):")
+            text += plan.leaving.map { "  \($0.name) to \($0.to)" + ($0.isLive ? "" : " (paused during the migration)") }
+        }
+        return lines(text)
+    }
+
+    package static func text(of plan: RebootPlanDocument, mayShutDown: Bool) -> String {
+        var text: [String] = []
+        for (place, server) in plan.servers.enumerated() {
+            text.append("\(place + 1). \(server.server): \(QuantityText.count(server.leaving.count, "virtual machine")) to migrate")
+            text += server.leaving.filter { !$0.isLive }.map { "   \($0.name) is paused during its migrations." }
+            text += server.staying.map { machine in
+                let fate = mayShutDown && machine.canRestart ? "is shut down, and started again" : "cannot leave"
+                return "   \(machine.name) \(fate). \(machine.cause)"
+            }
+        }
+        return lines(text)
+    }
+
+    /// The column REBOOT of a server.
+    package static func reboot(of server: ServerDocument) -> String? {
+        if server.isGoingDown == true { return "going down" }
+        return server.rebootReasons.map { "needed (\($0.joined(separator: ", ")))" }
+    }
+
+    private static func lines(_ lines: [String]) -> String { lines.map { TextTable.printable($0) + "\n" }.joined() }
+}
+
+extension EvacuationPlanDocument: NamedDocument {
+    package var names: [String] { (staying.map(\.name) + leaving.map(\.name)) }
+}
+
+extension RebootPlanDocument: NamedDocument {
+    package var names: [String] { servers.map(\.server) }
+}

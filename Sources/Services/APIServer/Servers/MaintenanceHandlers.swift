@@ -1,0 +1,123 @@
+import AgentCore
+import AgentPorts
+import APIDocuments
+import PoolModel
+import PoolStateMachine
+
+/// Evacuations and rolling reboots, and their forecasts.
+struct MaintenanceHandlers: Handlers {
+    static let routes = [
+        Route(MaintenanceAPI.planEvacuation, planEvacuation),
+        Route(MaintenanceAPI.evacuateServer, evacuateServer),
+        Route(MaintenanceAPI.returnMachines, returnMachines),
+        Route(MaintenanceAPI.planPoolReboot, planPoolReboot),
+        Route(MaintenanceAPI.rebootPool, rebootPool),
+    ]
+
+    let api: PoolAPI
+
+    func planEvacuation(_ request: APIRequest) async throws(APIRefusal) -> Reply<EvacuationPlanDocument> {
+        let refusal = try await requireManager(request)
+        return try await reads.answerAside(request) { state, _ throws(APIRefusal) in
+            guard let plan = state.evacuationPlan(of: try state.server(atPath: request.parameter("name"))) else { throw refusal }
+            return EvacuationPlanDocument(plan)
+        }
+    }
+
+    func evacuateServer(_ request: APIRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        try await begin(.evacuate(try References.server(request)), request)
+    }
+
+    func returnMachines(_ request: APIRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        try await begin(.bringBack(try References.server(request)), request)
+    }
+
+    func planPoolReboot(_ request: APIRequest) async throws(APIRefusal) -> Reply<RebootPlanDocument> {
+        let refusal = try await requireManager(request)
+        let wish = try Self.wish(
+            RebootPoolRequest(
+                servers: request.query["servers"]?.split(separator: ",", omittingEmptySubsequences: false).map(String.init),
+                ifNeeded: try RequestValues.isSet("ifNeeded", request), shutDown: try RequestValues.isSet("shutDown", request)))
+        return try await reads.answerAside(request) { state, context throws(APIRefusal) in
+            guard let plan = try Self.plan(of: wish, state, context) else { throw refusal }
+            return RebootPlanDocument(servers: plan.servers.map(EvacuationPlanDocument.init), obstacles: plan.obstacles.map(\.advice))
+        }
+    }
+
+    func rebootPool(_ request: APIRequest, _ wanted: RebootPoolRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        let wish = try Self.wish(wanted)
+        // The pool refuses all other callers. It also answers a repeated request, whose first attempt has begun the reboot.
+        if try await callers.caller(of: request).role >= .manager {
+            let (state, context) = try await reads.look(request, .linearizable) { state, context throws(APIRefusal) in (state, context) }
+                .document
+            let isUnderWay = state.tasks.contains { $0.kind == .rebootPool && !$0.state.hasEnded }
+            if !isUnderWay, let obstacle = try Self.plan(of: wish, state, context)?.obstacles.first {
+                throw APIRefusal(PoolRefusal(.maintenanceRefused, obstacle))
+            }
+        }
+        return try await begin(.rebootPool(wish), request)
+    }
+
+    private func begin(_ command: MaintenanceCommand, _ request: APIRequest) async throws(APIRefusal) -> Reply<TaskBegunDocument> {
+        try await MachineActionHandlers(api: api).beginTask(.maintain(command), request)
+    }
+
+    /// A forecast is expensive, and names the machines of all groups.
+    ///
+    /// - Returns: the refusal for a caller whose role is lowered before the read.
+    private func requireManager(_ request: APIRequest) async throws(APIRefusal) -> APIRefusal {
+        let caller = try await callers.caller(of: request)
+        let refusal = APIRefusal(PoolRefusal(.notAllowed, .roleNeeded(requester: caller.principal.subject, role: OperatorRole.manager)))
+        guard caller.role >= .manager else { throw refusal }
+        return refusal
+    }
+
+    private static func wish(_ wanted: RebootPoolRequest) throws(APIRefusal) -> PoolReboot {
+        let timeout = wanted.timeoutSeconds ?? PoolReboot.standardTimeout
+        try RequestValues.check(timeout, "timeout", PoolReboot.timeouts, unit: "seconds")
+        // An empty list must not mean all servers. A script could have found none.
+        if let count = wanted.servers?.count { try RequestValues.check(count, "number of servers", 1...PoolLimits.servers) }
+        return PoolReboot(
+            servers: try (wanted.servers ?? []).map { (name) throws(APIRefusal) in try References.server(named: name) },
+            isOnlyIfNeeded: wanted.ifNeeded ?? false, mayShutDown: wanted.shutDown ?? false, timeoutSeconds: timeout)
+    }
+
+    private static func plan(
+        of wish: PoolReboot, _ state: PoolView, _ context: AnswerContext
+    ) throws(APIRefusal) -> (servers: [EvacuationPlan], obstacles: [Message])? {
+        for name in wish.servers.compactMap(\.name) { _ = try state.server(atPath: name.text) }
+        do throws(Refused) {
+            return try state.rebootPlan(of: wish, voters: context.voters, master: context.mastership.master)
+        } catch {
+            throw APIRefusal(error.refusal)
+        }
+    }
+}
+
+extension EvacuationPlanDocument {
+    fileprivate init(_ plan: EvacuationPlan) {
+        self.init(
+            server: plan.server.text,
+            leaving: plan.leaving.map { LeavingMachineDocument(name: $0.machine.text, to: $0.target.text, isLive: $0.isLive) },
+            staying: plan.staying.map { stay in
+                let (cause, remedy) = stay.cause.shown
+                return StayingMachineDocument(name: stay.machine.text, cause: cause ?? "", remedy: remedy, canRestart: stay.canRestart)
+            })
+    }
+}
+
+extension TaskProgressDocument {
+    /// The progress of a job is in the log. A rolling reboot counts servers, and the other jobs count machines.
+    init(_ job: MaintenanceJob, _ state: PoolView) {
+        let phase =
+            switch job.stage {
+            case .choosing, .emptied: "checking the majority"
+            case .leaving, .moving: "migrating virtual machines"
+            case .stopping: "shutting down virtual machines"
+            case .rebooting: "rebooting a server"
+            }
+        let waiting = job.stage == .moving ? job.planned.count + job.running.count : job.server.map { state.machines(on: $0).count } ?? 0
+        let (done, left) = job.reboot.map { ($0.done.count, $0.remaining.count) } ?? (job.moved, waiting)
+        self.init(phase: phase, permille: done * 1_000 / max(1, done + left), asOf: APITime(state.poolTime))
+    }
+}
