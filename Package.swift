@@ -96,7 +96,7 @@ let core: [Target] = [
     module("Leases", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module("VMConfigFile", layer: "Core", mayImport: ["PoolModel"], settings: fast),
     module(
-        "AgentCore", layer: "Core", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
+        "AgentCore", layer: "Core", mayImport: ["PoolModel", "Leases", "RaftCore", "MachineLifecycle", "PoolStateMachine", "DequeModule"],
         settings: fast),
 ]
 
@@ -121,7 +121,7 @@ let adapters: [Target] = [
     module("OpenSSLTransport", layer: "Adapters", mayImport: ["COpenSSL", "PoolModel", "NIOCore", "NIOTLS"]),
     module(
         "WireFormat", layer: "Adapters",
-        mayImport: ["AgentPorts", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore", "SwiftProtobuf", "DequeModule"],
+        mayImport: ["AgentPorts", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore", "Leases", "SwiftProtobuf", "DequeModule"],
         exclude: ["Schema"]),
     module(
         "SQLiteStorage", layer: "Adapters",
@@ -155,7 +155,7 @@ let services: [Target] = [
         "AgentRuntime", layer: "Services",
         mayImport: [
             "PoolMessages", "AgentPorts", "AgentCore", "PoolModel", "RaftCore", "PoolStateMachine", "WireFormat", "EventLoops",
-            "OpenSSLTransport",
+            "OpenSSLTransport", "Leases",
             "ConsoleStreams", "Logging", "NIOCore", "NIOPosix", "CoreMetrics",
         ]),
     module(
@@ -235,7 +235,7 @@ let testTargets: [Target] = [
     tests(of: "Placement", alsoImport: ["PoolModel"]),
     tests(of: "PoolStateMachine", alsoImport: ["PoolModel", "PoolMessages", "Placement", "MachineLifecycle"]),
     tests(of: "VMConfigFile", alsoImport: ["PoolModel"], exclude: ["Samples"]),
-    tests(of: "AgentCore", alsoImport: ["PoolModel", "RaftCore", "PoolStateMachine", "MachineLifecycle"]),
+    tests(of: "AgentCore", alsoImport: ["PoolModel", "Leases", "RaftCore", "PoolStateMachine", "MachineLifecycle"]),
     tests(of: "OpenSSLTransport", alsoImport: ["PoolModel", "NIOCore", "NIOPosix", "NIOEmbedded", "NIOTLS", "COpenSSL"]),
     tests(
         of: "WireFormat", alsoImport: ["AgentPorts", "PoolModel", "RaftCore", "PoolStateMachine", "AgentCore"], exclude: ["Golden"]),

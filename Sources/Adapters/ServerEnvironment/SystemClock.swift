@@ -7,10 +7,10 @@ import PoolModel
 package struct SystemClock: ClockPort {
     package init() {}
 
-    /// Reads CLOCK_MONOTONIC and CLOCK_REALTIME one after the other (clock_gettime(2)). CLOCK_MONOTONIC stops while the computer is
-    /// suspended.
+    /// Reads CLOCK_MONOTONIC_RAW and CLOCK_REALTIME one after the other (clock_gettime(2)). The first one stops while the computer is
+    /// suspended, and NTP cannot speed it up. So the master's wait before FENCED is never too short.
     package func now() -> AgentTime {
-        let monotonic = Self.nanoseconds(of: CLOCK_MONOTONIC)
+        let monotonic = Self.nanoseconds(of: CLOCK_MONOTONIC_RAW)
         let wall = Self.nanoseconds(of: CLOCK_REALTIME)
         return AgentTime(monotonic: MonotonicInstant(nanoseconds: monotonic), wall: PoolTime(milliseconds: wall / 1_000_000))
     }

@@ -175,6 +175,7 @@ extension WirePeerFrame {
         case .message(.progressTold(let tasks)): progressTold = .with { $0.tasks = tasks.map { WireTaskProgress($0) } }
         case .message(.clock(let time)): clockMilliseconds = max(0, time.milliseconds)
         case .message(.session(let number)): session = number.number
+        case .message(.lease(let message)): kind = OneOf_Kind(message)
         case .message(.relay(let message, let server)): relay = WireRelayedMessage(message, server)
         case .message(.relayed(let message, let server)): relayed = WireRelayedMessage(message, server)
         case .message(.entryWanted(let index)): entryWanted = index.number
@@ -229,6 +230,10 @@ extension WirePeerFrame {
         case .clockMilliseconds(let time):
             return .message(.clock(PoolTime(milliseconds: Int64(try WireField.amount(time, "clock_milliseconds")))))
         case .session(let number): return .message(.session(SessionNumber(number)))
+        case .leaseRequest(let wire): return .message(.lease(wire.model))
+        case .leaseAnswer(let number): return .message(.lease(.answer(number: number)))
+        case .slotsWanted(let wire): return .message(.lease(try wire.model()))
+        case .slotsRead(let wire): return .message(.lease(try wire.model()))
         case .relay(let wire): return .message(.relay(try wire.message(), to: try WireField.server(wire.server, "relay.server")))
         case .relayed(let wire): return .message(.relayed(try wire.message(), from: try WireField.server(wire.server, "relayed.server")))
         case .entryWanted(let index): return .message(.entryWanted(LogIndex(index)))

@@ -17,9 +17,12 @@ extension Agent {
     ///
     /// The log cannot show every sign of life. An agent opens no session while its hypervisor hangs, or while it cannot apply the log.
     func witnessed(_ entry: PoolEntry) -> PoolEntry {
-        guard case .server(let reference, .declareDead) = entry.command, let id = state.member(reference)?.id else { return entry }
+        guard case .server(let reference, .declareDead) = entry.command, let server = state.member(reference) else { return entry }
+        let id = server.id
         let isHeard = duties.lastHeard[id].map { now.monotonic - $0 < settings.unreachableAfter && !relays.wasLost(id, since: $0) }
-        guard id == identity.server ? session.number == nil : isHeard == true else { return entry }
+        guard id == identity.server ? session.number == nil : isHeard == true || leases.isAlive(server, at: now.monotonic) else {
+            return entry
+        }
         return entry.replacingCommand(.server(reference, .declareDead(.none)))
     }
 

@@ -61,7 +61,7 @@ extension PeerMessage {
                 .readIndexRequest, .readIndexAnswer, .readIndexRefused:
                 true
             }
-        case .forward, .forwardRefused, .session, .progress, .progressWanted, .progressTold, .newerEntries: true
+        case .forward, .forwardRefused, .session, .lease, .progress, .progressWanted, .progressTold, .newerEntries: true
         case .stateDigest, .membersWanted, .members, .clock, .entryWanted, .committedEntry, .newerCommittedEntry, .relay, .relayed: false
         }
     }

@@ -58,6 +58,7 @@ extension Agent {
     /// Makes Raft's input for an entry that this master received from `server`.
     private mutating func proposal(_ entry: PoolEntry, from server: ServerID, token: RaftToken, _ effects: inout [AgentEffect]) -> RaftInput
     {
+        leases.proposing(entry.command, at: now.monotonic)
         let timed = timed(witnessed(entry), from: server, &effects)
         let encoded = coder.encoded(timed)
         return .propose(encoded, size: coder.size(of: encoded), token: token)
@@ -202,14 +203,14 @@ extension Agent {
     }
 
     mutating func readReady(_ token: RaftToken, index: LogIndex, _ effects: inout [AgentEffect]) {
-        if startIndexAnswered(token, index) { return }
+        if startIndexAnswered(token, index) || leases.grants.roundEnded(token, isConfirmed: true) { return }
         guard requests.reads[token] != nil else { return }
         requests.reads[token]?.index = index
         if state.appliedIndex >= index { answerRead(token, &effects) }
     }
 
     mutating func readRefused(_ token: RaftToken, _ effects: inout [AgentEffect]) {
-        if startIndexAnswered(token, nil) { return }
+        if startIndexAnswered(token, nil) || leases.grants.roundEnded(token, isConfirmed: false) { return }
         guard let read = requests.reads[token] else { return }
         guard read.client != nil else {
             // The agent repeats its own question when it is due.

@@ -11,6 +11,7 @@ extension Agent {
         let isOpen = session.number != nil && server?.session == session.number && server?.isSessionOpen == true
         let pass = StorageReconciler.Pass(
             server: identity.server, session: isOpen && !session.isReleasing ? session.number : nil, isStopping: stopping != nil,
+            mayBegin: server.map(state.guardsStorageJobs) != true || leases.holder.mayRun(at: now.monotonic),
             places: settings.storageOperations, now: now.monotonic)
         return storage.reconcile(state, pass, &effects)
     }

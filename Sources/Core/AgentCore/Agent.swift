@@ -1,3 +1,4 @@
+import Leases
 package import PoolModel
 package import PoolStateMachine
 package import RaftCore
@@ -18,6 +19,7 @@ package struct Agent: Sendable {
     var session = SessionKeeper()
     var reconciler = DomainReconciler()
     var storage = StorageReconciler()
+    var leases: LeaseKeeper
     /// The repositories that the runtime looks for.
     var repositories: [RepositoryPlace] = []
     var outbox = ReportOutbox()
@@ -86,6 +88,7 @@ package struct Agent: Sendable {
             id: identity.server, settings: settings.raft, stored: stored.raft, seed: seed, now: now.monotonic,
             checksStateSnapshots: true, encode: { coder.bytes(of: $0) })
         duties = MasterDuties()
+        leases = LeaseKeeper(identity, at: now.monotonic)
         peers = PeerList(of: identity.server, initial: initialPeers, preview: stored.preview)
         storedServer = stored.preview.servers[identity.server]
         storedState = stored.raft.entries.isEmpty ? nil : stored.preview
@@ -121,7 +124,7 @@ package struct Agent: Sendable {
     }
 
     private mutating func setDeadline() {
-        nextDeadline = min(nextDuty, raft.nextDeadline ?? nextDuty, requests.nextRetry ?? nextDuty)
+        nextDeadline = min(nextDuty, raft.nextDeadline ?? nextDuty, requests.nextRetry ?? nextDuty, leases.nextDeadline ?? nextDuty)
     }
 
     /// Processes one input.
@@ -132,6 +135,7 @@ package struct Agent: Sendable {
         var effects: [AgentEffect] = []
         guard !isHalted else { return effects }
         dispatch(input, &effects)
+        keepLeases(&effects)
         report(&effects)
         redirect(&effects)
         setDeadline()
@@ -175,6 +179,8 @@ package struct Agent: Sendable {
         case .storageProgressed(let attempt, let permille): storage.progressed(attempt, permille: permille, at: now.monotonic)
         case .factsRead(let facts): factsRead(facts)
         case .domainRestorerRead(let restorer): domainRestorerRead(restorer, &effects)
+        case .holderReported(let status): holderReported(status, &effects)
+        case .slotsRead(let number, let contents): leases.slotsRead(number, contents, at: now.monotonic, &effects)
         case .authorityMade(let authority): authorityMade(authority, &effects)
         case .transferMastership(let target): drive(.transferLeadership(target: target), &effects)
         case .power(let input): power.take(input, at: now.monotonic)
@@ -216,6 +222,7 @@ package struct Agent: Sendable {
         reportSession(&effects)
         keepFreshness(&effects)
         useAuthority(&effects)
+        leases.isDue = true
         isReportDue = true
     }
 
@@ -236,10 +243,10 @@ package struct Agent: Sendable {
             return []
         }
         destroyGivenAway(&effects)
-        var missing = sessionReports(&effects)
+        var missing = sessionReports(mayOpen: clearFence(&effects), &effects)
         guard !isHalted else { return [] }
         missing += maintenanceReports()
-        missing += masterReports() + storageReports(&effects)
+        missing += holderReports(&effects) + masterReports() + storageReports(&effects)
         guard let domains = reconciler.list.domains, let own = session.number, !session.isReleasing,
             state.servers[identity.server]?.session == own
         else { return missing }
@@ -249,13 +256,19 @@ package struct Agent: Sendable {
         if let report = unmanagedDomainReport(unmanagedDomains, session: own) { missing.append(report) }
         let pass = DomainReconciler.Pass(
             identity: identity, session: own, now: now.monotonic, isStopping: stopping != nil, limits: settings.operations,
-            sightings: unmanagedDomains)
-        return missing + reconciler.reconcile(state, pass, &effects)
+            sightings: unmanagedDomains, checks: leases.holder.checks(at: now.monotonic))
+        // The listing shows frozen domains as paused.
+        guard leases.holder.status(at: now.monotonic)?.isFrozen != true else { return missing }
+        missing += reconciler.reconcile(state, pass, &effects)
+        if reconciler.gate.needsCheck { leases.holder.tell(.check, &effects) }
+        return missing
     }
 
     private mutating func receive(_ message: PeerMessage, from sender: ServerID, _ effects: inout [AgentEffect]) {
-        duties.lastHeard[sender] = now.monotonic
+        // A halted agent asks for its lease too, and the pool must not take it for reachable.
+        if !message.isAboutLease { duties.lastHeard[sender] = now.monotonic }
         switch message {
+        case .lease(let lease): leases.receive(lease, from: sender, at: now.monotonic, &effects)
         case .raft(let raftMessage): drive(.received(raftMessage, from: sender), &effects)
         case .forward(let entry): forwarded(entry, from: sender, &effects)
         case .forwardRefused(let request, _): forwardRefused(request)
@@ -282,6 +295,7 @@ package struct Agent: Sendable {
 
     private mutating func peerConnected(_ peer: ServerID, _ effects: inout [AgentEffect]) {
         relays.connected(peer)
+        leases.connected(to: peer)
         // The clock is known there before this server's first vote.
         effects.append(.send(.clock(now.wall), to: peer))
         // Commands that were forwarded over the broken connection may be lost. They are sent again at once.

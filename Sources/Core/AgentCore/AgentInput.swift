@@ -1,3 +1,4 @@
+package import Leases
 package import PoolModel
 package import PoolStateMachine
 package import RaftCore
@@ -79,6 +80,10 @@ package enum AgentInput: Sendable {
     indirect case factsRead(ServerFacts)
     /// The service that would start domains without the pool, after it was read again. Nil if no such service is switched on.
     case domainRestorerRead(DomainRestorer?)
+    /// A status of this server's lease holder.
+    indirect case holderReported(HolderStatus)
+    /// The answer to `.readSlots`: the slots by their numbers. Nil if the read has failed.
+    case slotsRead(number: UInt64, [SlotContent]?)
     /// The new certificate authority that `.makeAuthority` requested.
     indirect case authorityMade(PoolAuthority)
     /// Hand leadership over to `target`. If that is nil, the best follower takes over.
@@ -170,6 +175,10 @@ package enum AgentEffect: Sendable {
     indirect case performStorage(StorageAttempt, StorageOperation)
     /// Cancel a storage operation. It still ends with `.storageEnded`.
     case cancelStorage(StorageAttempt)
+    /// Send this to the server's lease holder. It may get lost, but must not overtake an earlier one.
+    indirect case tellHolder(HolderCommand)
+    /// Write the orders and read the slots outside the event loop, then give `.slotsRead`. That may take minutes.
+    indirect case readSlots(SlotRead)
     /// The repositories of the pool. Read the facts now, with those repositories that this server sees, and use this list from now on.
     case repositoriesChanged([RepositoryPlace])
     /// The agents to connect to, sorted, without this one. No other server may connect.
@@ -192,7 +201,8 @@ package enum AgentEffect: Sendable {
     case goodbye
     /// A message for the agent's log.
     case notice(NoticeLevel, Message)
-    /// The agent must end now, and stay down until an operator acts. The text has the cause, and what to do.
+    /// The agent must close its log now, and stay down until an operator acts. Only a `HaltedAgent` may go on.
+    /// The text has the cause, and what to do.
     case halt(Message)
     /// The agent must end now, and never start with this data directory again. The text has the cause, and what to do.
     case retire(Message)

@@ -5,6 +5,7 @@ package import RaftCore
 /// The identity of an agent and of its present run.
 package struct AgentIdentity: Hashable, Sendable {
     package let pool: PoolID
+    package let generation: PoolGeneration
     package let server: ServerID
     /// The identifier of the data directory. It is created with the directory (hazard B15).
     package let storage: UniqueIdentifier
@@ -19,8 +20,9 @@ package struct AgentIdentity: Hashable, Sendable {
 
     package init(
         pool: PoolID, server: ServerID, storage: UniqueIdentifier, hardware: UniqueIdentifier?, boot: UniqueIdentifier,
-        run: UniqueIdentifier, version: String
+        run: UniqueIdentifier, version: String, generation: PoolGeneration = .first
     ) {
+        self.generation = generation
         self.pool = pool
         self.server = server
         self.storage = storage

@@ -31,12 +31,16 @@ struct DomainReconciler: Sendable {
         let isStopping: Bool
         let limits: OperationLimits
         let sightings: [UnmanagedDomain]
+        let checks: RunGate.Checks
     }
 
     private(set) var list = DomainList()
     private var attempts: [Key: Attempts] = [:]
     private var operations: [DomainOperationID: RunningOperation] = [:]
     private var nextOperation: UInt64 = 1
+    private(set) var gate = RunGate()
+    /// The first listing that was requested after the last freeze.
+    private var leastListing: UInt64 = 0
 
     // MARK: Events
 
@@ -48,6 +52,13 @@ struct DomainReconciler: Sendable {
 
     mutating func listed(_ found: [DomainReport]?, number: UInt64, at now: MonotonicInstant, _ effects: inout [AgentEffect]) -> Bool {
         list.listed(found, number: number, at: now, &effects)
+    }
+
+    /// Waits for a new listing, because the former ones may show pauses of the lease holder.
+    mutating func forgetListings(isFrozen: Bool, _ effects: inout [AgentEffect]) {
+        leastListing = list.next
+        gate.reset()
+        if !isFrozen { list.request(&effects) }
     }
 
     mutating func progressed(_ id: DomainOperationID, mebibytes: Int) { operations[id]?.sent = mebibytes }
@@ -73,7 +84,8 @@ struct DomainReconciler: Sendable {
     ///
     /// - Returns: the reports that the log lacks, in order.
     mutating func reconcile(_ state: PoolState, _ pass: Pass, _ effects: inout [AgentEffect]) -> [MissingReport] {
-        guard let domains = list.domains else { return [] }
+        gate.beginPass()
+        guard let domains = list.domains, list.answered >= leastListing else { return [] }
         var owned: [Key: DomainReport] = [:]
         for domain in domains {
             guard let ownership = domain.ownership, ownership.pool == pass.identity.pool else { continue }
@@ -133,7 +145,9 @@ struct DomainReconciler: Sendable {
             attempts.abandon(nextListing: list.next)
             list.request(&effects)
         }
-        if let operation = step.operation { begin(operation, for: step.task, key, &attempts, at: pass.now, &effects) }
+        if let operation = step.operation, gate.allows(operation, of: machine, pass.checks) {
+            begin(operation, for: step.task, key, &attempts, at: pass.now, &effects)
+        }
         if let report = step.report { attempts.reported(report) }
         self.attempts[key] = attempts
         return step.report.map { missing($0, key, pass) }
@@ -189,11 +203,12 @@ struct DomainReconciler: Sendable {
             .notice(.error, .domainOperationStuck(vm: machine.name, seconds: limit.components.seconds, operation: attempt.operation.kind)))
     }
 
-    // MARK: A server that was declared dead
+    // MARK: A server that was declared dead or fenced
 
     /// Destroys the domains of these placements. Their machines may run on other servers, so it waits for no other operation.
     mutating func destroy(
-        _ ended: [EndedPlacement], of pool: PoolID, at now: MonotonicInstant, _ limits: OperationLimits, _ effects: inout [AgentEffect]
+        _ ended: [EndedPlacement], of pool: PoolID, wasFenced: Bool = false, at now: MonotonicInstant, _ limits: OperationLimits,
+        _ effects: inout [AgentEffect]
     ) {
         let keys = Set(ended.map { Key(machine: $0.machine, epoch: $0.epoch) })
         for id in operations.keys.sorted(by: { $0.number < $1.number }) {
@@ -208,7 +223,10 @@ struct DomainReconciler: Sendable {
             guard keys.contains(key), isDestructionDue(key, at: now, limits) else { continue }
             effects.append(
                 .notice(
-                    .warning, .destroyingDomainOfDeadServer(domain: domain.domain, name: domain.name)))
+                    .warning,
+                    wasFenced
+                        ? .destroyingDomainOfFencedServer(domain: domain.domain, name: domain.name)
+                        : .destroyingDomainOfDeadServer(domain: domain.domain, name: domain.name)))
             var own = attempts[key] ?? Attempts()
             begin(.destroy(domain: domain.domain), for: nil, key, &own, at: now, &effects)
             attempts[key] = own

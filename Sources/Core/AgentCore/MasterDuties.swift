@@ -116,7 +116,8 @@ extension Agent {
         guard !active.isEmpty else { return }
         let present = raft.configuration
         let choice = VoterChoice(
-            master: identity.server, state.settings, silence: { duties.silence(of: $0, at: now.monotonic) }, among: active
+            master: identity.server, state.settings, silence: { duties.silence(of: $0, at: now.monotonic) },
+            among: state.slotReadersFirst(active)
         ) {
             // A new server has the first format until its HELLO. If its agent is too old, that agent ends, so it must get no vote.
             raft.isCaughtUp($0) && $1 < settings.unreachableAfter && state.servers[$0]?.formatVersion ?? 0 >= state.formatVersion

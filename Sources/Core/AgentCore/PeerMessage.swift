@@ -28,6 +28,7 @@ package enum PeerMessage: Hashable, Sendable {
     case clock(PoolTime)
     /// The session of the sender's present run. It reports that to the master while the log shows it as unreachable.
     case session(SessionNumber)
+    indirect case lease(LeaseMessage)
 
     /// Asks the receiver to pass the message on, because the sender cannot reach the other server.
     indirect case relay(PeerMessage, to: ServerID)
@@ -51,10 +52,19 @@ package enum PeerMessage: Hashable, Sendable {
         return !entries.isEmpty
     }
 
+    /// Whether this is a lease message, or its sender asks to pass one on.
+    var isAboutLease: Bool {
+        switch self {
+        case .lease, .relay(.lease, _): true
+        default: false
+        }
+    }
+
     /// Whether the message uses the connection for urgent messages. Large messages never delay that one.
     package var isUrgent: Bool {
         // A vote never overtakes the voter's clock.
         if case .clock = self { return true }
+        if case .lease = self { return true }
         if case .relay(let message, _) = self { return message.isUrgent }
         if case .relayed(let message, _) = self { return message.isUrgent }
         guard case .raft(let message) = self else { return false }

@@ -5,6 +5,7 @@ struct MissingReport: Sendable {
     /// The thing that the report is about. There is one report for each subject.
     enum Subject: Hashable, Sendable {
         case session
+        case holder
         case unmanagedDomains
         case power
         /// The next step of a maintenance job.

@@ -1,3 +1,4 @@
+import Leases
 import PoolModel
 import PoolStateMachine
 import RaftCore
@@ -22,8 +23,8 @@ struct SessionKeeper: Sendable {
 
 extension Agent {
     /// Returns the report about this session that the log lacks. That is first HELLO, then changed facts, and at the end RELEASED.
-    mutating func sessionReports(_ effects: inout [AgentEffect]) -> [MissingReport] {
-        guard let server = state.servers[identity.server], checkMembership(server, &effects) else { return [] }
+    mutating func sessionReports(mayOpen: Bool, _ effects: inout [AgentEffect]) -> [MissingReport] {
+        guard let server = state.servers[identity.server], checkMembership(server, &effects), mayOpen else { return [] }
         return sessionCommand(server, &effects).map { command in
             [MissingReport(subject: .session, command: command, principal: .server(identity.server))]
         } ?? []
@@ -31,12 +32,16 @@ extension Agent {
 
     private mutating func sessionCommand(_ server: Server, _ effects: inout [AgentEffect]) -> PoolCommand? {
         guard server.run == identity.run, server.isSessionOpen else { return session.isReleasing ? nil : hello(server, &effects) }
-        if session.number == nil {
+        if session.number != server.session {
             session.number = server.session
             effects.append(.notice(.information, .sessionOpen(server: server.name, session: server.session)))
             nameWaitingWrites(&effects)
         }
         if session.isReleasing { return .released(server: identity.server, session: server.session) }
+        // An ended session never thaws, and a pool without leases commits no FENCED.
+        if let holder = leases.holder.status(at: now.monotonic), holder.isEnded, holder.session == server.session, state.leaseTerms == nil {
+            return hello(server, &effects)
+        }
         guard let facts = factsToReport, facts != server.facts else { return nil }
         return .serverFacts(server: identity.server, session: server.session, facts)
     }
@@ -172,6 +177,7 @@ extension Agent {
                 isReportDue = true
                 return
             }
+            if standsHolderDown(&effects) { return }
         }
         stopping?.isDone = true
         effects.append(.goodbye)

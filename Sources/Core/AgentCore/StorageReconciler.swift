@@ -26,6 +26,8 @@ struct StorageReconciler: Sendable {
         /// Nil if no session is open. Then nothing may run here.
         let session: SessionNumber?
         let isStopping: Bool
+        /// False while the jobs need a lease that the server does not have.
+        let mayBegin: Bool
         /// The number of operations that may run at once, without uploads.
         let places: Int
         let now: MonotonicInstant
@@ -68,7 +70,7 @@ struct StorageReconciler: Sendable {
             if let work = works[attempt] {
                 if let result = work.result { missing.append(report(result, of: attempt, pass.server, session)) }
                 if job.isCancelled { cancel(attempt, &effects) }
-            } else {
+            } else if pass.mayBegin {
                 begin(job, state, pass, &effects)
             }
         }

@@ -1,4 +1,5 @@
 import PoolModel
+import PoolStateMachine
 import RaftCore
 
 /// Chooses the servers that vote, from what the master knows about each one at one instant.
@@ -62,4 +63,12 @@ struct VoterChoice {
     func haveMajority(_ voters: [ServerID]) -> Bool { voters.count { $0 == master || isFollowing($0) } * 2 > voters.count }
 
     private func isFollowing(_ server: ServerID) -> Bool { followers.contains(server) }
+}
+
+extension PoolState {
+    /// Puts the servers that see the slots first, so that they get the free votes. A master that sees the slots needs no helper to fence.
+    func slotReadersFirst(_ ids: [ServerID]) -> [ServerID] {
+        guard let place = leaseTerms?.slots else { return ids }
+        return ids.filter { place.isSeen(in: servers[$0]?.facts) } + ids.filter { !place.isSeen(in: servers[$0]?.facts) }
+    }
 }

@@ -2,6 +2,6 @@ package import AgentCore
 
 /// The clocks of this server.
 package protocol ClockPort: Sendable {
-    /// CLOCK_MONOTONIC and the wall clock, read together.
+    /// CLOCK_MONOTONIC_RAW and the wall clock, read together.
     func now() -> AgentTime
 }

@@ -78,6 +78,7 @@ package actor AgentLoop {
         let outcome = await withDiscardingTaskGroup(returning: AgentEnd.self) { group in
             group.addTask { await self.serveCalls() }
             group.addTask { await self.followHypervisor() }
+            group.addTask { await self.followHolder() }
             group.addTask { await self.readFacts() }
             group.addTask { await self.wantFactsAgain() }
             group.addTask { await self.useCertificates() }
@@ -180,6 +181,8 @@ package actor AgentLoop {
             case .cancel(let id): cancellations[id]?.finish()
             case .performStorage(let attempt, let operation): begin(attempt, operation)
             case .cancelStorage(let attempt): storageCancellations[attempt]?.finish()
+            case .tellHolder(let command): ports.holder?.tell(command)
+            case .readSlots(let read): callQueue.yield(.readSlots(read))
             case .repositoriesChanged(let places):
                 repositories = places
                 factsWanter.yield()
@@ -339,6 +342,11 @@ package actor AgentLoop {
 
     private nonisolated func followHypervisor() async {
         for await _ in ports.hypervisor.changes() { submit(.domainsChanged) }
+    }
+
+    private nonisolated func followHolder() async {
+        guard let holder = ports.holder else { return }
+        for await status in holder.statuses() { submit(.holderReported(status)) }
     }
 
     private nonisolated func useCertificates() async {

@@ -16,12 +16,17 @@ package struct AgentPortSet: Sendable {
     package let checks: (any ServerCheckPort)?
     /// Nil if this server cannot reboot itself.
     package var power: (any PowerPort)?
+    /// Nil if this server has no lease holder. It then protects no machine.
+    package let holder: (any HolderPort)?
+    package let slots: (any SlotPort)?
 
     package init(
         storage: any LogStore, hypervisor: any HypervisorPort, peers: any PeerPort, transfers: any TransferPort, clock: any ClockPort,
         stateSnapshots: any StateSnapshotEncoding, authority: any AuthorityPort, volumes: (any VolumePort)? = nil,
-        checks: (any ServerCheckPort)? = nil
+        checks: (any ServerCheckPort)? = nil, holder: (any HolderPort)? = nil, slots: (any SlotPort)? = nil
     ) {
+        self.holder = holder
+        self.slots = slots
         self.storage = storage
         self.hypervisor = hypervisor
         self.peers = peers

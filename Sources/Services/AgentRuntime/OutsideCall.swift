@@ -14,6 +14,7 @@ enum OutsideCall: Sendable {
     case encodeStateSnapshot(PoolState, index: LogIndex)
     case decodeStateSnapshot([UInt8], index: LogIndex, any PoolStateDecoding)
     case computeDigest(ComparedState, any PoolCoding)
+    case readSlots(SlotRead)
     case makeAuthority
     case useAuthority(PoolAuthority)
     case rebootServer
@@ -48,6 +49,9 @@ enum OutsideCall: Sendable {
         case .rebootServer:
             guard let power = ports.power else { return .power(.rebootFailed(cause: "This agent cannot reboot its server.")) }
             return await power.reboot().map { .power(.rebootFailed(cause: $0)) }
+        case .readSlots(let read):
+            for placed in read.orders { await ports.slots?.write(placed.order, at: read.place, slot: placed.slot) }
+            return .slotsRead(number: read.number, await ports.slots?.read(read.place))
         case .makeAuthority: return await ports.authority.makeAuthority().map { .authorityMade($0) }
         case .useAuthority(let authority):
             await ports.authority.useAuthority(authority)

@@ -41,6 +41,7 @@ extension PoolSimulation {
             case .stopped:
                 end(server, isOrderly: true)
                 if server.isGoingDown { cutPower(server) }
+            case .tellHolder, .readSlots: break
             }
         }
     }

@@ -5806,6 +5806,39 @@ nonisolated struct WirePeerFrame: @unchecked Sendable {
     set {_uniqueStorage()._kind = .relayed(newValue)}
   }
 
+  var leaseRequest: WireLeaseRequest {
+    get {
+      if case .leaseRequest(let v)? = _storage._kind {return v}
+      return WireLeaseRequest()
+    }
+    set {_uniqueStorage()._kind = .leaseRequest(newValue)}
+  }
+
+  /// The number of the request that the master grants.
+  var leaseAnswer: UInt64 {
+    get {
+      if case .leaseAnswer(let v)? = _storage._kind {return v}
+      return 0
+    }
+    set {_uniqueStorage()._kind = .leaseAnswer(newValue)}
+  }
+
+  var slotsWanted: WireSlotsWanted {
+    get {
+      if case .slotsWanted(let v)? = _storage._kind {return v}
+      return WireSlotsWanted()
+    }
+    set {_uniqueStorage()._kind = .slotsWanted(newValue)}
+  }
+
+  var slotsRead: WireSlotsRead {
+    get {
+      if case .slotsRead(let v)? = _storage._kind {return v}
+      return WireSlotsRead()
+    }
+    set {_uniqueStorage()._kind = .slotsRead(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Kind: Equatable, Sendable {
@@ -5844,12 +5877,126 @@ nonisolated struct WirePeerFrame: @unchecked Sendable {
     case relay(WireRelayedMessage)
     /// The sender passes this message on for another server.
     case relayed(WireRelayedMessage)
+    case leaseRequest(WireLeaseRequest)
+    /// The number of the request that the master grants.
+    case leaseAnswer(UInt64)
+    case slotsWanted(WireSlotsWanted)
+    case slotsRead(WireSlotsRead)
 
   }
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct WireLeaseRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var number: UInt64 = 0
+
+  var session: UInt64 = 0
+
+  var boot: WireUuid {
+    get {_boot ?? WireUuid()}
+    set {_boot = newValue}
+  }
+  /// Returns true if `boot` has been explicitly set.
+  var hasBoot: Bool {self._boot != nil}
+  /// Clears the value of `boot`. Subsequent reads from it will return its default value.
+  mutating func clearBoot() {self._boot = nil}
+
+  var terms: UInt64 = 0
+
+  var isEnded: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _boot: WireUuid? = nil
+}
+
+/// Blocks are sent as they are on the storage, without the zeros at their end.
+nonisolated struct WirePlacedOrder: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var slot: UInt32 = 0
+
+  var block: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireSlotsWanted: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var number: UInt64 = 0
+
+  var terms: UInt64 = 0
+
+  var orders: [WirePlacedOrder] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// An empty slot has neither field.
+nonisolated struct WireSlotContent: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var kind: WireSlotContent.OneOf_Kind? = nil
+
+  var beat: Data {
+    get {
+      if case .beat(let v)? = kind {return v}
+      return Data()
+    }
+    set {kind = .beat(newValue)}
+  }
+
+  var damaged: UInt64 {
+    get {
+      if case .damaged(let v)? = kind {return v}
+      return 0
+    }
+    set {kind = .damaged(newValue)}
+  }
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum OneOf_Kind: Equatable, Sendable {
+    case beat(Data)
+    case damaged(UInt64)
+
+  }
+
+  init() {}
+}
+
+nonisolated struct WireSlotsRead: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var number: UInt64 = 0
+
+  var slots: [WireSlotContent] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireRelayedMessage: @unchecked Sendable {
@@ -17947,7 +18094,7 @@ nonisolated extension WireTransferEnd: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerFrame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}raft\0\u{1}forward\0\u{3}forward_refused\0\u{3}state_digest\0\u{1}goodbye\0\u{1}members\0\u{3}members_wanted\0\u{2}%progress\0\u{3}progress_wanted\0\u{3}progress_told\0\u{3}clock_milliseconds\0\u{4}\u{16}console_call\0\u{3}console_accepted\0\u{3}console_bytes\0\u{3}console_end\0\u{4}\u{7}transfer_call\0\u{3}transfer_accepted\0\u{3}transfer_bytes\0\u{3}transfer_end\0\u{1}session\0\u{1}relay\0\u{1}relayed\0\u{4}\u{18}entry_wanted\0\u{3}committed_entry\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}raft\0\u{1}forward\0\u{3}forward_refused\0\u{3}state_digest\0\u{1}goodbye\0\u{1}members\0\u{3}members_wanted\0\u{2}%progress\0\u{3}progress_wanted\0\u{3}progress_told\0\u{3}clock_milliseconds\0\u{4}\u{16}console_call\0\u{3}console_accepted\0\u{3}console_bytes\0\u{3}console_end\0\u{4}\u{7}transfer_call\0\u{3}transfer_accepted\0\u{3}transfer_bytes\0\u{3}transfer_end\0\u{1}session\0\u{1}relay\0\u{1}relayed\0\u{4}\u{18}entry_wanted\0\u{3}committed_entry\0\u{3}lease_request\0\u{3}lease_answer\0\u{3}slots_wanted\0\u{3}slots_read\0")
 
   fileprivate class _StorageClass {
     var _kind: WirePeerFrame.OneOf_Kind?
@@ -18255,6 +18402,53 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
             _storage._kind = .committedEntry(v)
           }
         }()
+        case 112: try {
+          var v: WireLeaseRequest?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .leaseRequest(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .leaseRequest(v)
+          }
+        }()
+        case 113: try {
+          var v: UInt64?
+          try decoder.decodeSingularFixed64Field(value: &v)
+          if let v = v {
+            if _storage._kind != nil {try decoder.handleConflictingOneOf()}
+            _storage._kind = .leaseAnswer(v)
+          }
+        }()
+        case 114: try {
+          var v: WireSlotsWanted?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .slotsWanted(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .slotsWanted(v)
+          }
+        }()
+        case 115: try {
+          var v: WireSlotsRead?
+          var hadOneofValue = false
+          if let current = _storage._kind {
+            hadOneofValue = true
+            if case .slotsRead(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._kind = .slotsRead(v)
+          }
+        }()
         default: break
         }
       }
@@ -18368,6 +18562,22 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
         guard case .committedEntry(let v)? = _storage._kind else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 111)
       }()
+      case .leaseRequest?: try {
+        guard case .leaseRequest(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 112)
+      }()
+      case .leaseAnswer?: try {
+        guard case .leaseAnswer(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularFixed64Field(value: v, fieldNumber: 113)
+      }()
+      case .slotsWanted?: try {
+        guard case .slotsWanted(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 114)
+      }()
+      case .slotsRead?: try {
+        guard case .slotsRead(let v)? = _storage._kind else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 115)
+      }()
       case nil: break
       }
     }
@@ -18384,6 +18594,227 @@ nonisolated extension WirePeerFrame: SwiftProtobuf.Message, SwiftProtobuf._Messa
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireLeaseRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".LeaseRequest"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}session\0\u{1}boot\0\u{1}terms\0\u{3}is_ended\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.session) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._boot) }()
+      case 4: try { try decoder.decodeSingularFixed64Field(value: &self.terms) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isEnded) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.number != 0 {
+      try visitor.visitSingularFixed64Field(value: self.number, fieldNumber: 1)
+    }
+    if self.session != 0 {
+      try visitor.visitSingularUInt64Field(value: self.session, fieldNumber: 2)
+    }
+    try { if let v = self._boot {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.terms != 0 {
+      try visitor.visitSingularFixed64Field(value: self.terms, fieldNumber: 4)
+    }
+    if self.isEnded != false {
+      try visitor.visitSingularBoolField(value: self.isEnded, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireLeaseRequest, rhs: WireLeaseRequest) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.session != rhs.session {return false}
+    if lhs._boot != rhs._boot {return false}
+    if lhs.terms != rhs.terms {return false}
+    if lhs.isEnded != rhs.isEnded {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePlacedOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PlacedOrder"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}slot\0\u{1}block\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.slot) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.block) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.slot != 0 {
+      try visitor.visitSingularUInt32Field(value: self.slot, fieldNumber: 1)
+    }
+    if !self.block.isEmpty {
+      try visitor.visitSingularBytesField(value: self.block, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePlacedOrder, rhs: WirePlacedOrder) -> Bool {
+    if lhs.slot != rhs.slot {return false}
+    if lhs.block != rhs.block {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSlotsWanted: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SlotsWanted"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}terms\0\u{1}orders\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.terms) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.orders) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.number != 0 {
+      try visitor.visitSingularFixed64Field(value: self.number, fieldNumber: 1)
+    }
+    if self.terms != 0 {
+      try visitor.visitSingularUInt64Field(value: self.terms, fieldNumber: 2)
+    }
+    if !self.orders.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.orders, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSlotsWanted, rhs: WireSlotsWanted) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.terms != rhs.terms {return false}
+    if lhs.orders != rhs.orders {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSlotContent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SlotContent"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}beat\0\u{1}damaged\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .beat(v)
+        }
+      }()
+      case 2: try {
+        var v: UInt64?
+        try decoder.decodeSingularFixed64Field(value: &v)
+        if let v = v {
+          if self.kind != nil {try decoder.handleConflictingOneOf()}
+          self.kind = .damaged(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.kind {
+    case .beat?: try {
+      guard case .beat(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 1)
+    }()
+    case .damaged?: try {
+      guard case .damaged(let v)? = self.kind else { preconditionFailure() }
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 2)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSlotContent, rhs: WireSlotContent) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSlotsRead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SlotsRead"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}slots\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.number) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.slots) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.number != 0 {
+      try visitor.visitSingularFixed64Field(value: self.number, fieldNumber: 1)
+    }
+    if !self.slots.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.slots, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSlotsRead, rhs: WireSlotsRead) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.slots != rhs.slots {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

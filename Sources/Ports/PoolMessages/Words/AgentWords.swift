@@ -29,6 +29,10 @@ enum AgentWords {
         The agent is destroying domain {domain} ({name}), because this server was declared dead. The virtual machine may now be running on \
         another server.
         """,
+        .destroyingDomainOfFencedServer: """
+        The agent is destroying the frozen domain {domain} ({name}), because the pool has fenced this server. The pool starts the virtual \
+        machine again.
+        """,
         .diskIsSlow: """
         The disk of this server takes more than {milliseconds} ms for a write. On slow disks, the election of a Server Pool Master takes \
         many seconds. Move the agent's data directory to a faster disk, or reduce the load on this disk.
@@ -52,6 +56,14 @@ enum AgentWords {
         Server {server} sent a log entry that this agent cannot read (entry {index}). {cause} This agent may exit soon. Install the newest \
         agent version on this server.
         """,
+        .fencingDelayed: """
+        The servers {servers:and} fell silent together. The cause may be a switch, so the master waits {seconds} seconds longer before it \
+        fences them.
+        """,
+        .fencingNeedsSlots: """
+        Server {server} is silent, but the master cannot fence it, because no server can read its lease in {path}. Repair that storage. \
+        If you have seen that the server is off, run `ovm server declare-dead {server}`.
+        """,
         .formatTooNew: """
         The pool uses data format {formatVersion}, but this agent supports only formats up to {supported}. Install the newest agent \
         version on this server, then start the agent again.
@@ -61,6 +73,11 @@ enum AgentWords {
         .foundUnmanagedDomain: """
         Virtual machine {vm} runs outside the pool's control, as domain {domain} ({name}) on server {server}. The pool will not start the \
         machine while that domain exists. To stop that domain, run `xl shutdown {domain}` on {server}.
+        """,
+        .logBehindSlot: """
+        This data directory is older than what this server ({server}) has acknowledged. Its log ends at entry {index}, but its lease on \
+        the shared storage names entry {reached}. Run `ovm server remove {server}` on another server. Then, on {server}, rename the data \
+        directory and run `ovm pool join`.
         """,
         .masterNotFoundInTime: "the agent could not find a Server Pool Master in time",
         .mayRunTwice: """

@@ -1,0 +1,166 @@
+import Leases
+import PoolModel
+import PoolStateMachine
+import RaftCore
+
+/// The leases, as far as they need other servers: the own requests, the slots, and the master's answers and decisions.
+struct LeaseKeeper: Sendable {
+    /// The properties of the agent that one look needs.
+    struct Pass {
+        let identity: AgentIdentity
+        let facts: ServerFacts?
+        let isVoter: Bool
+        let now: MonotonicInstant
+    }
+
+    /// The commands that the master proposes after a look.
+    struct Proposals {
+        /// They must be appended in this step, or not at all.
+        var fences: [(server: ServerID, command: PoolCommand)] = []
+        var reports: [PoolCommand] = []
+    }
+
+    /// The data of one term as master.
+    private struct Office: Sendable {
+        var judge = FenceJudge()
+        var review: LeaseReview
+        var reviewedAt: MonotonicInstant
+    }
+
+    var holder: HolderContact
+    var grants = LeaseGrants()
+    private var asker: LeaseAsker
+    private var slots: SlotWatch
+    private var office: Office?
+    private var raftStatus: RaftStatus?
+    /// Whether a look is due before `nextDeadline`.
+    var isDue = true
+    private(set) var nextDeadline: MonotonicInstant?
+
+    init(_ identity: AgentIdentity, at now: MonotonicInstant) {
+        var random = SplitMix64(seed: identity.run.low ^ identity.run.high)
+        holder = HolderContact(seed: random.next(), at: now)
+        asker = LeaseAsker(boot: identity.boot, firstNumber: random.next())
+        slots = SlotWatch(firstNumber: random.next())
+    }
+
+    /// Follows Raft. The master takes office when it has applied the first entry of its term. Earlier requests wait for that.
+    mutating func follow(_ status: RaftStatus, isReadyMaster: Bool, at now: MonotonicInstant) {
+        if status != raftStatus {
+            (raftStatus, office, grants) = (status, nil, LeaseGrants())
+            if status.leader != nil { asker.askSoon() }
+        }
+        guard isReadyMaster, office == nil else { return }
+        office = Office(review: LeaseReview(at: now), reviewedAt: now)
+        isDue = true
+    }
+
+    // MARK: The own lease
+
+    /// - Returns: whether the listings so far may show pauses of the holder.
+    mutating func heard(_ status: HolderStatus, at now: MonotonicInstant) -> Bool {
+        asker.heard(status)
+        return holder.heard(status, at: now)
+    }
+
+    mutating func connected(to peer: ServerID) { if peer == raftStatus?.leader { asker.askSoon() } }
+
+    mutating func ask(as own: ServerID, at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
+        guard let request = asker.takeRequest(), let leader = raftStatus?.leader else { return }
+        send(.request(request), to: leader, as: own, at: now, &effects)
+    }
+
+    private mutating func send(
+        _ message: LeaseMessage, to server: ServerID, as own: ServerID, at now: MonotonicInstant, _ effects: inout [AgentEffect]
+    ) {
+        if server == own { receive(message, from: own, at: now, &effects) } else { effects.append(.send(.lease(message), to: server)) }
+    }
+
+    mutating func receive(_ message: LeaseMessage, from sender: ServerID, at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
+        switch message {
+        case .request(let request):
+            guard raftStatus?.role == .leader else { return }
+            grants.add(request, of: sender)
+            office?.review.requested(by: sender, at: now)
+        case .answer(let number): if let answer = asker.answered(number) { holder.tell(answer, &effects) }
+        case .slotsWanted(let number, let terms, let orders):
+            guard sender == raftStatus?.leader else { return }
+            slots.wanted(by: sender, number: number, terms: terms, orders: orders)
+            isDue = true
+        case .slotsRead(let number, let contents):
+            slots.told(number, contents, by: sender, at: now)
+            isDue = true
+        }
+    }
+
+    mutating func slotsRead(_ number: UInt64, _ contents: [SlotContent]?, at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
+        slots.read(number, contents, at: now, &effects)
+        isDue = true
+    }
+
+    // MARK: The master
+
+    /// Answers the requests of a round that a majority has confirmed.
+    mutating func answer(_ state: PoolState, as own: ServerID, at now: MonotonicInstant, _ effects: inout [AgentEffect]) {
+        for (server, request) in grants.takeConfirmed() {
+            if request.isEnded { isDue = true }
+            guard office?.judge.grants(request, of: server, state, at: now) == true else { continue }
+            office?.review.answered(server, at: now)
+            send(.answer(number: request.number), to: server, as: own, at: now, &effects)
+        }
+    }
+
+    /// Notes a command that this master is about to append.
+    mutating func proposing(_ command: PoolCommand, at now: MonotonicInstant) {
+        if case .lease(let server, _, .holder) = command { office?.judge.confirming(server, at: now) }
+    }
+
+    mutating func fenceAppended(for server: ServerID, at index: LogIndex) { office?.judge.fenceAppended(for: server, at: index) }
+
+    /// Whether this master has just had a request or a beat of the server.
+    func isAlive(_ server: Server, at now: MonotonicInstant) -> Bool { office?.review.isAlive(server, slots, at: now) ?? false }
+
+    /// Reads the slots if that is due. The master also judges all servers.
+    mutating func look(_ state: PoolState, _ pass: Pass, _ effects: inout [AgentEffect]) -> Proposals {
+        let (terms, now) = (state.leaseTerms, pass.now)
+        var proposals = Proposals()
+        (isDue, nextDeadline) = (false, nil)
+        slots.follow(terms)
+        guard let terms else { return proposals }
+        var demand = SlotWatch.Demand(isSeen: terms.slots?.isSeen(in: pass.facts) ?? false, isVoter: pass.isVoter)
+        if let verdict = office?.judge.judge(state, terms, slots, pass.identity, at: now) {
+            proposals.fences = verdict.fenced.map { ($0.server, .lease(server: $0.server, session: $0.session, .fenced($0.cause))) }
+            effects += verdict.notices.map { .notice(.warning, $0) }
+            nextDeadline = verdict.next
+            demand.since = verdict.readSince
+            demand.orders = orders(state, pass)
+            demand.helpers = state.activeServers.filter { server in
+                server.id != pass.identity.server && server.isSessionOpen && server.isReachable
+                    && terms.slots?.isSeen(in: server.facts) == true
+            }.map(\.id)
+        }
+        if let reviewedAt = office?.reviewedAt, now - reviewedAt >= LeaseTiming.interval {
+            office?.reviewedAt = now
+            proposals.reports = office?.review.commands(state, terms, slots, at: now) ?? []
+        }
+        if let next = slots.keep(demand, at: now, &effects) { nextDeadline = min(nextDeadline ?? next, next) }
+        return proposals
+    }
+
+    /// The orders for the servers that must give up their machines, and still write beats. A former master may overwrite an order, so
+    /// the master repeats it with each read.
+    private func orders(_ state: PoolState, _ pass: Pass) -> [PlacedOrder] {
+        state.activeServers.compactMap { server in
+            guard server.lease.order != nil || server.death != nil, let slot = server.lease.slot else { return nil }
+            let owner = pass.identity.slotOwner(server.id)
+            guard case .beat(let beat) = slots.content(of: slot), beat.owner == owner, !beat.isEnded, let last = slots.lastBeat(in: slot),
+                pass.now - last < LeaseTiming.interval * 3
+            else { return nil }
+            return PlacedOrder(slot: slot, order: SlotOrder(owner: owner, session: server.session, isDeclaredDead: server.death != nil))
+        }
+    }
+}
+
+extension AgentIdentity {
+    func slotOwner(_ server: ServerID) -> SlotOwner { SlotOwner(pool: pool, generation: generation, server: server) }
+}

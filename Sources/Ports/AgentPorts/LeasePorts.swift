@@ -1,0 +1,24 @@
+package import Leases
+package import PoolModel
+
+/// The connection to this server's lease holder.
+package protocol HolderPort: Sendable {
+    /// Sends a command, in order. Never blocks. Without a connection the command is dropped.
+    func tell(_ command: HolderCommand)
+
+    /// The holder's statuses, in order. The port connects again by itself, until the reader of the sequence is cancelled.
+    func statuses() -> AsyncStream<HolderStatus>
+}
+
+/// The slots on the shared storage, read and written past all caches.
+///
+/// A call may take minutes, so it must not occupy a thread of the cooperative pool. It returns at once if its task is cancelled.
+package protocol SlotPort: Sendable {
+    /// Reads all slots. The read begins after the call.
+    ///
+    /// - Returns: the contents by the number of the slot. Nil if the storage has failed, or the area is missing or belongs to another pool.
+    func read(_ place: SlotPlace) async -> [SlotContent]?
+
+    /// Writes an order beside a slot. The caller does not learn of a failure, because it repeats the order anyway.
+    func write(_ order: SlotOrder, at place: SlotPlace, slot: Int) async
+}
