@@ -232,6 +232,8 @@ let testTargets: [Target] = [
     tests(of: "PoolModel"),
     tests(of: "PoolMessages", alsoImport: ["PoolModel"], exclude: ["Golden"]),
     tests(of: "RaftCore", alsoImport: ["PoolModel"]),
+    tests(of: "Leases", alsoImport: ["PoolModel"]),
+    tests(of: "LeaseDevices", alsoImport: ["AgentPorts", "Leases", "PoolModel"]),
     tests(of: "Placement", alsoImport: ["PoolModel"]),
     tests(of: "PoolStateMachine", alsoImport: ["PoolModel", "PoolMessages", "Placement", "MachineLifecycle"]),
     tests(of: "VMConfigFile", alsoImport: ["PoolModel"], exclude: ["Samples"]),
@@ -253,7 +255,7 @@ let testTargets: [Target] = [
     tests(of: "DiskImages", alsoImport: ["AgentPorts", "PoolModel"]),
     tests(
         of: "XenAdapter",
-        alsoImport: ["AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment"], settings: xenHeaders),
+        alsoImport: ["AgentPorts", "AgentCore", "PoolModel", "VMConfigFile", "ServerEnvironment", "Leases"], settings: xenHeaders),
     tests(
         of: "AgentRuntime",
         alsoImport: [

@@ -43,11 +43,12 @@ common_files() {
 }
 
 server_files() {
-  for unit in ovm-agent ovm-guests; do put "usr/lib/systemd/system/$unit.service" <"Deploy/$unit.service"; done
+  for unit in ovm-agent ovm-guests ovm-lease-holder; do put "usr/lib/systemd/system/$unit.service" <"Deploy/$unit.service"; done
   put usr/lib/ovm/make-bridge 755 <Deploy/make-bridge
   # After 55-dm.rules, and before the rules that read its flags.
   put usr/lib/udev/rules.d/55-ovm.rules <Deploy/debian/ovm.rules
   put usr/lib/systemd/system/xen.service.d/ovm.conf <Deploy/debian/xen.conf
+  put usr/lib/systemd/sleep.conf.d/ovm.conf <Deploy/debian/sleep.conf
   put etc/default/grub.d/zz-ovm.cfg <Deploy/debian/grub.cfg
   echo /etc/default/grub.d/zz-ovm.cfg | put DEBIAN/conffiles
   for script in postinst prerm postrm; do put "DEBIAN/$script" 755 <"Deploy/debian/$script"; done

@@ -40,7 +40,7 @@ def test(server, packages):
     with step(server.name, "ovm-client is installed, and ovm replaces it"):
         server.boot()
         server.shell("dpkg --install ovm-client_*.deb; ovm --version; ! systemctl cat ovm-agent")
-        server.shell(f"{install}; systemd-analyze verify --man=no ovm-agent.service ovm-guests.service")
+        server.shell(f"{install}; systemd-analyze verify --man=no ovm-agent.service ovm-guests.service ovm-lease-holder.service")
 
     with step(server.name, "make-bridge changes a card's settings, or refuses"):
         command, file = page("Make a bridge", CARD="eno1"), server.root / "etc/network/interfaces"
@@ -88,6 +88,16 @@ def test(server, packages):
         server.agent()
         expect(server.becomes("web01", "Running")["epoch"], epoch)
 
+    with step(server.name, "the lease holder refuses a stop, and a new one takes over after a kill or an upgrade"):
+        def holder():
+            return server.shell("systemctl is-active --quiet ovm-lease-holder; systemctl show --value -p MainPID ovm-lease-holder")
+
+        expect(server.shell("systemctl stop ovm-lease-holder 2>/dev/null || echo refused"), "refused\n")
+        for command in "systemctl kill --signal=KILL ovm-lease-holder", "/var/lib/dpkg/info/ovm.postinst configure 0":
+            former = until("the holder", holder, pause=0.2)
+            server.shell(command)
+            until("the next holder", lambda: holder() != former, pause=0.2)
+
     with step(server.name, "a reboot shuts the guests down in reverse order, and they run again"):
         server.shell("ovm vm create dns --template first --start-order 0 --start; ovm vm create late --template first --start-order 9 --start")
         for name in "dns", "late":
@@ -98,10 +108,12 @@ def test(server, packages):
             server.becomes(name, "Running")
         lines = server.shell("journalctl -u ovm-guests -t sh -t ovm -o cat")
         expect(re.findall(r"\b(?:dns|web01|late)\b", lines), ["late", "late", "web01", "web01", "dns", "dns"])
+        stops = re.findall(r"Stopped (ovm-[\w-]+)", server.shell("journalctl -t systemd -o cat"))
+        expect(stops[-3:], ["ovm-agent", "ovm-guests", "ovm-lease-holder"])
 
     with step(server.name, "a removal stops no machine and deletes no data"):
         epoch = server.becomes("web01", "Running")["epoch"]
-        server.shell("dpkg --purge ovm; ls /OVS/disks/web01-disk1.img; ! systemctl is-active ovm-agent")
+        server.shell("dpkg --purge ovm; ls /OVS/disks/web01-disk1.img; ! systemctl is-active ovm-agent ovm-lease-holder")
         server.shell(f"{install}; systemctl enable --now ovm-agent")
         server.agent()
         expect(server.becomes("web01", "Running")["epoch"], epoch)

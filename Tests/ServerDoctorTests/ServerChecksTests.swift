@@ -60,12 +60,12 @@ struct ServerChecksTests {
         fake.server.clockError = { .seconds(16) }
         try fake.write("proc/7/cmdline", "xenconsoled\0--log=hv\0")
         try fake.program("usr/bin/systemctl", "exit 3")
-        let failed = await fake.words(.clock, .consoleLogs, .shutdown)
+        let failed = await fake.words(.clock, .consoleLogs, .shutdown, .leaseHolder)
         fake.server.clockError = { nil }
         try fake.write("proc/7/cmdline", "xenconsoled\0--log\0all\0")
         try fake.remove("run/systemd")
 
-        #expect(failed == ["clock-not-synchronised", "console-logs-off", "shutdown-unit-inactive"])
+        #expect(failed == ["clock-not-synchronised", "console-logs-off", "shutdown-unit-inactive", "lease-holder-inactive"])
         #expect(await fake.words(.clock, .consoleLogs, .shutdown) == ["clock-unreadable", "passed", "skipped"])
         try fake.remove("var/log/xen")
         #expect(await fake.words(.consoleLogs) == ["console-logs-off"])

@@ -160,9 +160,10 @@ finish() {
   if [ $failures -gt 0 ]; then
     for id in $servers; do
       echo "The last log lines of the agent of server $id:"
-      TIMEOUT=20 ./dom0.sh "$id" 'tail -25 /var/log/ovm/ovm.log; xl list' 2>&1 | sed 's/^/  | /'
+      TIMEOUT=20 ./dom0.sh "$id" 'tail -n 25 /var/log/ovm/*.log; xl list' 2>&1 | sed 's/^/  | /'
     done
   fi
+  [ -z "${KEEP:-}" ] || { echo "The servers keep running. The pool file is $work/pool.json."; return; }
   # shellcheck disable=SC2086
   ./boot.sh down $servers
   rm -rf "$work"

@@ -75,12 +75,13 @@ start() {
 
   local initrd=$IMAGE/dom0.cpio
   [ "$HVM" != 1 ] || initrd=$IMAGE/dom0-hvm.cpio
+  [ "$SYSTEMD" != 1 ] || initrd=$IMAGE/dom0-systemd.cpio
   # Disable the scrubbing of memory and the protection against speculation, because they are slow in emulation.
   local xen="console=com1 com1=115200,8n1 loglvl=warning guest_loglvl=warning bootscrub=0 spec-ctrl=no xpti=0 pv-l1tf=0"
   xen+=" ucode=no edd=off edid=no dom0_mem=${DOM0_MEMORY}M,max:${DOM0_MEMORY}M dom0_max_vcpus=$CPUS ${XEN_ARGUMENTS:-}"
   local dom0="console=hvc0 quiet mitigations=off random.trust_cpu=on lab.id=$id ${DOM0_ARGUMENTS:-}"
 
-  local ports="hostfwd=tcp:127.0.0.1:$((BASE_PORT + id))-:2222,hostfwd=tcp:127.0.0.1:$((BASE_PORT + 100 + id))-10.77.0.$id:4443"
+  local ports="hostfwd=tcp:127.0.0.1:$((BASE_PORT + id))-:22,hostfwd=tcp:127.0.0.1:$((BASE_PORT + 100 + id))-10.77.0.$id:4443"
 
   # cache=unsafe skips flushes. Written data survives the end of QEMU, and the tests need no more.
   date +%s.%N > "$own.started"

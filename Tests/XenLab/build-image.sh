@@ -7,14 +7,14 @@
 #
 #   xen, vmlinux     hypervisor and kernel for Domain-0 and the guests; uncompressed, because unpacking is slow in emulation
 #   vmlinuz          the same kernel as in Debian's package, for HVM
-#   dom0.cpio        Domain-0; dom0-hvm.cpio also has the device model and the firmware
+#   dom0.cpio        Domain-0; dom0-hvm.cpio also has the device model and the firmware, and dom0-systemd.cpio systemd and nftables
 #   guest.cpio.gz    the ramdisk of the tiny guest; see Guest/init
 set -euo pipefail
 . "$(dirname "$0")/settings.sh"
 
 wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xen-utils-common xenstore-utils libxenmisc4.17 linux-image-amd64
   busybox-static bash coreutils iproute2 socat util-linux mount e2fsprogs qemu-system-xen seabios grub-xen-host
-  libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs)
+  libstdc++6 libgcc-s1 libssl3 libsqlite3-0 zlib1g nfs-kernel-server lvm2 dmsetup thin-provisioning-tools xfsprogs systemd libnftables1)
 # Dependencies that only installation scripts need. The image uses no file of them.
 unwanted='^(python3.*|libpython3.*|iso-codes|debconf|dpkg|perl.*|adduser|passwd|initramfs-tools.*|linux-base|udev|kmod|klibc-utils|libklibc|ipxe-qemu|media-types|ucf|sensible-utils|mawk|grub-common|grub-xen-bin)$'
 
@@ -124,7 +124,7 @@ copy() {
 }
 library() {
   local folder
-  for folder in /usr/lib/x86_64-linux-gnu /usr/lib /usr/lib64; do
+  for folder in /usr/lib/x86_64-linux-gnu /usr/lib /usr/lib64 /usr/lib/x86_64-linux-gnu/systemd; do
     if [ -e "$root$folder/$1" ]; then copy "$folder/$1"; return; fi
   done
   refuse "No package has the library $1."
@@ -197,7 +197,7 @@ touch "$into/etc/mtab"
 at_boot=(xen-evtchn xen-privcmd xen-gntdev xenfs virtio_pci virtio_net virtio_blk 9p 9pnet_virtio crc32c_generic ext4
   bridge xen-netback xen-blkback loop dm-mod)
 on_demand=(xen-gntalloc xen_wdt tun 8021q sch_netem sch_tbf sch_ingress act_mirred overlay nfsd nfsv4 dm-thin-pool xfs virtio_scsi sd_mod
-  xen-blkfront)
+  xen-blkfront nf_tables)
 depmod -b "$root" "$release" 2>/dev/null
 with_dependencies() {
   local name
@@ -234,12 +234,24 @@ done
 (cd "$into" && find . -type f) | while read -r file; do [ ! -e "$dom0/$file" ] || rm "$into/$file"; done
 { cat "$out/dom0.cpio"; pack; } > "$out/dom0-hvm.cpio"
 
+# ---- systemd and nftables, as another second part. systemd has only these targets, and the units that a test adds.
+
+into=$work/systemd
+units=/usr/lib/systemd/system
+mkdir -p "$into$units" "$into/etc/systemd/system" "$into/usr/lib/x86_64-linux-gnu"
+for program in /usr/lib/systemd/systemd /usr/bin/{systemctl,systemd-sysusers,chrt}; do copy $program; done
+library libnftables.so.1
+for name in sysinit basic multi-user; do printf '[Unit]\nDefaultDependencies=no\n' > "$into$units/$name.target"; done
+ln -s multi-user.target "$into$units/default.target"
+echo ID=debian > "$into/etc/os-release"
+{ cat "$out/dom0.cpio"; pack; } > "$out/dom0-systemd.cpio"
+
 # ---- the tiny guest
 
 into=$work/guest
 skeleton
 copy /usr/bin/busybox
-for applet in sh mount umount cat echo sleep uname ls ps free ip ping nc date insmod nproc awk sed grep dd dmesg hostname head tr cut rm; do
+for applet in sh mount umount cat echo sleep uname ls ps free ip ping nc date insmod nproc awk sed grep dd dmesg hostname head tail tr cut rm; do
   ln -sf busybox "$into/usr/bin/$applet"
 done
 mkdir -p "$into/lib/modules"

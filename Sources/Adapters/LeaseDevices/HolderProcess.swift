@@ -127,7 +127,10 @@ package final class HolderProcess {
                 case .call(let call): next = .hostAnswered(host.perform(call))
                 case .beat(let beat, let place, let slot): beats.write(beat, place, slot) { [inbox] in inbox.add(.beatEnded($0)) }
                 case .tell(let status): if connection >= 0 { HolderSocket.send(status.bytes, on: connection) }
-                case .notice(let notice): log(notice.sentences)
+                case .notice(let notice):
+                    if notice == .armed { replace(folder.armedMark, with: []) }
+                    if notice == .disarmed { unlink(folder.armedMark) }
+                    log(notice.sentences)
                 case .exit: hasExited = true
                 }
             }

@@ -14,6 +14,8 @@ package struct HolderFolder: Hashable, Sendable {
 
     var socket: String { "\(path)/socket" }
     var state: String { "\(path)/state" }
+    /// Exists while the watchdog is armed. The scripts of the package look for it.
+    var armedMark: String { "\(path)/armed" }
     var agent: String { "\(path)/agent" }
 }
 

@@ -69,7 +69,10 @@ struct HostKeeper: Sendable {
 
     // MARK: The next call
 
-    mutating func next(_ memory: inout HolderMemory, delaysBar: Bool, at now: LeaseTime, _ effects: inout [HolderEffect]) -> HolderEffect? {
+    /// - Parameter isWriting: whether a beat is under way. A process cannot end while a disk holds its write, and no new one could start.
+    mutating func next(_ memory: inout HolderMemory, delaysBar: Bool, isWriting: Bool, at now: LeaseTime, _ effects: inout [HolderEffect])
+        -> HolderEffect?
+    {
         if let time = retryAt, now.remaining(until: time) <= .zero {
             (retryAt, hasBarFailed) = (nil, false)
             if memory.mayHoldWrites, !wasSafe { writes = nil }
@@ -86,7 +89,7 @@ struct HostKeeper: Sendable {
             call = run(&memory, now, &effects)
         }
         guard let call else {
-            guard isStopping else { return nil }
+            guard isStopping, !isWriting || !memory.isArmed else { return nil }
             hasExited = true
             if memory.isArmed { effects.append(.notice(.leftArmed)) }
             return .exit

@@ -61,8 +61,8 @@ package struct LeaseHolder: Sendable {
         case .hostRead(let watchdog, let network): (hasWatchdog, hasGuestNetwork) = (watchdog, network)
         case .stop: host.beginStop()
         }
-        let action = host.next(&memory, delaysBar: barDelay != nil, at: now, &effects)
-        if let beat = nextBeat(isRound: isRound, now) { effects.append(beat) }
+        let action = host.next(&memory, delaysBar: barDelay != nil, isWriting: writing != nil, at: now, &effects)
+        if action != .exit, let beat = nextBeat(isRound: isRound, now) { effects.append(beat) }
         tell(always: mustTell, isRound: isRound, now, &effects)
         if let action { effects.append(action) }
         // The next holder must know all that this one has promised or begun.

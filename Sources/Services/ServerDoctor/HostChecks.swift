@@ -81,4 +81,13 @@ struct HostChecks: Sendable {
         guard output.failure == nil else { return .failed(.shutdownUnitInactive) }
         return .passed(.shutdown, "ovm-guests.service is active. It shuts the guests down before the server goes down.")
     }
+
+    func leaseHolder() async -> CheckResult {
+        guard SystemFile.exists("\(server.root)/run/systemd/system") else {
+            return .skipped(.leaseHolder, "The server does not run systemd.")
+        }
+        let output = await calls.output(of: "\(server.root)/usr/bin/systemctl", ["is-active", "ovm-lease-holder.service"])
+        guard output.failure == nil else { return .failed(.leaseHolderInactive) }
+        return .passed(.leaseHolder, "ovm-lease-holder.service is active. It freezes the protected machines if their lease ends.")
+    }
 }

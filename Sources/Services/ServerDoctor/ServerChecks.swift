@@ -34,7 +34,7 @@ package struct ServerChecks: Sendable {
             } else if hypervisor == .xen, !server.isRoot, ![.bridge, .clock, .storage].contains(check) {
                 results.append(.skipped(check, "The check needs root. Run `sudo ovm doctor`."))
             } else {
-                if xen == nil, [.xen, .domain0Memory, .consoleLogs, .shutdown].contains(check) { xen = await host.askXen() }
+                if xen == nil, [.xen, .domain0Memory, .consoleLogs, .shutdown, .leaseHolder].contains(check) { xen = await host.askXen() }
                 results += await run(check, xen, repositories)
             }
         }
@@ -49,6 +49,8 @@ package struct ServerChecks: Sendable {
         case (.consoleLogs, .running): return [await host.consoleLogs()]
         case (.shutdown, .running) where !directory.isFounded: return [.skipped(.shutdown, "The server is in no pool yet.")]
         case (.shutdown, .running): return [await host.shutdown()]
+        case (.leaseHolder, .running) where !directory.isFounded: return [.skipped(.leaseHolder, "The server is in no pool yet.")]
+        case (.leaseHolder, .running): return [await host.leaseHolder()]
         case (.bridge, _): return [await host.bridge()]
         case (.clock, _): return [host.clock()]
         case (.importSandbox, _): return [await ImportCheck.run()]
@@ -56,7 +58,7 @@ package struct ServerChecks: Sendable {
             let own = await storage.dataDirectory(directory.path)
             guard let repositories else { return [own] }
             return [own] + (await storage.repositories(repositories))
-        case (.xen, nil), (.domain0Memory, _), (.consoleLogs, _), (.shutdown, _), (.ports, _):
+        case (.xen, nil), (.domain0Memory, _), (.consoleLogs, _), (.shutdown, _), (.leaseHolder, _), (.ports, _):
             return [.skipped(check, "The check needs Xen.")]
         }
     }

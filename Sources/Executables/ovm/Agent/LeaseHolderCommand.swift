@@ -56,11 +56,21 @@ struct LeaseHolderCommand: AsyncParsableCommand {
 
     private static func hold(_ directory: DataDirectory, _ inbox: HolderProcess.Inbox) throws {
         let logger = Logger(label: "lease-holder")
-        let configuration = try AgentConfiguration(directory)
+        var configuration: AgentConfiguration?
+        do { configuration = try AgentConfiguration(directory) } catch {
+            // A broken disk must not keep a new holder from taking over.
+            guard SystemFile.exists("/proc/xen") else { throw error }
+            logger.warning("The lease holder cannot read \(directory.configurationFile), and uses the standard ports.")
+        }
+        let hypervisor = configuration?.hypervisor ?? .xen
+        guard [.xen, .simulated].contains(hypervisor) else {
+            ServiceManager.reportReady()
+            logger.notice("This computer runs no virtual machines, so it needs no lease holder.")
+            Glibc.exit(3)
+        }
         let server = try server(configuration, directory, logger)
         let process = try HolderProcess(
-            host: server.host, slots: server.slots, folder: HolderFolder(directory, hypervisor: configuration.hypervisor),
-            boot: server.boot,
+            host: server.host, slots: server.slots, folder: HolderFolder(directory, hypervisor: hypervisor), boot: server.boot,
             inbox: inbox, log: { logger.notice("\($0)") })
         ServiceManager.reportReady()
         process.run()
@@ -69,11 +79,13 @@ struct LeaseHolderCommand: AsyncParsableCommand {
     }
 
     private static func server(
-        _ configuration: AgentConfiguration, _ directory: DataDirectory, _ logger: Logger
+        _ configuration: AgentConfiguration?, _ directory: DataDirectory, _ logger: Logger
     ) throws -> (host: any HolderHost, slots: SlotDevice, boot: UniqueIdentifier) {
-        guard configuration.hypervisor == .xen else { throw ValidationError("Only a server with Xen needs a lease holder.") }
+        guard configuration?.hypervisor != .simulated else { throw ValidationError("Only a server with Xen needs a lease holder.") }
         if !HolderProcess.takePriority() { logger.warning("The lease holder has no locked memory or no real-time priority.") }
-        let ports = [configuration.peerAddress, configuration.apiAddress].compactMap { $0.split(separator: ":").last.flatMap { Int($0) } }
+        let ports = [configuration?.peerAddress, configuration?.apiAddress].compactMap {
+            $0?.split(separator: ":").last.flatMap { Int($0) }
+        }
         let host = XenHolderHost(openPorts: [22, 4443, 8899] + ports)
         if let obstacle = host.obstacle {
             logger.error("This server cannot run protected machines. \(obstacle) Then run `systemctl kill ovm-lease-holder`.")

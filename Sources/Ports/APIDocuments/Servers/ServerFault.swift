@@ -9,6 +9,7 @@ package enum ServerCheck: String, Codable, Hashable, Sendable, CaseIterable {
     case storage
     case consoleLogs = "console-logs"
     case shutdown
+    case leaseHolder = "lease-holder"
 }
 
 /// A fault that a check finds. An agent reports only the code to the pool, and the texts here explain it.
@@ -28,6 +29,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
     case repositoryUnwritable = "repository-unwritable"
     case consoleLogsOff = "console-logs-off"
     case shutdownUnitInactive = "shutdown-unit-inactive"
+    case leaseHolderInactive = "lease-holder-inactive"
 
     package var check: ServerCheck {
         switch self {
@@ -40,6 +42,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .dataDirectoryUnusable, .dataDiskNearlyFull, .repositoryUnwritable: .storage
         case .consoleLogsOff: .consoleLogs
         case .shutdownUnitInactive: .shutdown
+        case .leaseHolderInactive: .leaseHolder
         }
     }
 
@@ -61,6 +64,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .repositoryUnwritable: "The server cannot write to a repository."
         case .consoleLogsOff: "The consoles of guests are not logged. xenconsoled needs the option --log=guest, and its folder."
         case .shutdownUnitInactive: "A reboot of the server would cut the power of its guests, because ovm-guests.service is not active."
+        case .leaseHolderInactive: "The server cannot run protected machines, because ovm-lease-holder.service is not active."
         }
     }
 
@@ -103,6 +107,7 @@ package enum ServerFault: String, Hashable, Sendable, CaseIterable {
         case .consoleLogsOff:
             "Reboot the server. Without the package ovm, first set XENCONSOLED_ARGS=\"--log=guest\" in /etc/default/xen."
         case .shutdownUnitInactive: "Run `systemctl enable --now ovm-guests`."
+        case .leaseHolderInactive: "Run `systemctl start ovm-lease-holder`. If that fails, look at `journalctl -u ovm-lease-holder`."
         }
     }
 }

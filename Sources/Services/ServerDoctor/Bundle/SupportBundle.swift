@@ -24,7 +24,8 @@ package struct SupportBundle {
 
     private static let commands: [(file: String, words: [String])] = [
         ("journal-ovm-agent.txt", journal(of: "ovm-agent")), ("journal-ovm-guests.txt", journal(of: "ovm-guests")),
-        ("units.txt", ["/usr/bin/systemctl", "cat", "--no-pager", "ovm-agent", "ovm-guests"]),
+        ("journal-ovm-lease-holder.txt", journal(of: "ovm-lease-holder")),
+        ("units.txt", ["/usr/bin/systemctl", "cat", "--no-pager", "ovm-agent", "ovm-guests", "ovm-lease-holder"]),
         ("xl-info.txt", ["/usr/sbin/xl", "info"]), ("xl-list.txt", ["/usr/sbin/xl", "list"]), ("xl-dmesg.txt", ["/usr/sbin/xl", "dmesg"]),
         ("kernel.txt", ["/usr/bin/uname", "-a"]),
         ("packages.txt", ["/usr/bin/dpkg-query", "-W", "ovm*", "*xen*", "qemu*", "bubblewrap", "xorriso", "systemd", "lvm2", "libssl*"]),

@@ -1,0 +1,100 @@
+import AgentPorts
+import Foundation
+import LeaseDevices
+import Leases
+import PoolModel
+import Synchronization
+import Testing
+
+private final class Scene: Sendable {
+    let path = "/var/tmp/ovm-slots-\(UUID().uuidString.prefix(8))"
+    let owner = SlotOwner(pool: PoolID(high: 1, low: 2), generation: .first, server: ServerID(3))
+    let identity = UniqueIdentifier(high: 4, low: 5)
+
+    init() throws { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) }
+    deinit { do { try FileManager.default.removeItem(atPath: path) } catch { Issue.record(error) } }
+
+    var place: SlotPlace { .repository(RepositoryPlace(kind: .folder, location: path, identity: identity)) }
+    var beat: Beat { Beat(owner: owner, session: SessionNumber(1), boot: identity, counter: 1, terms: 0, logIndex: .zero) }
+
+    func write(_ text: String, to name: String) throws { try text.write(toFile: "\(path)/\(name)", atomically: false, encoding: .utf8) }
+    func mark(owner: PoolID) throws { try write(#"{"identity" : "\#(identity)", "pool" : "\#(owner)"}"#, to: ".ovm-repository") }
+}
+
+private final class RecordingHost: HolderHost, Sendable {
+    let calls = Mutex<[HostCall]>([])
+
+    func read() -> (hasWatchdog: Bool, hasGuestNetwork: Bool) { (true, true) }
+
+    func perform(_ call: HostCall) -> HostAnswer {
+        calls.withLock { $0.append(call) }
+        return call == .listDomains ? .domains([HeldDomain(domain: 1, uuid: UniqueIdentifier(high: 0, low: 1), canRun: true)]) : .done
+    }
+}
+
+struct LeaseDevicesTests {
+    @Test("the first beat makes the file; others read the beat, and the holder reads their order")
+    func sharesSlots() throws {
+        let (scene, device) = (try Scene(), SlotDevice())
+        try scene.mark(owner: scene.owner.pool)
+        #expect(throws: SlotFault.system(code: ENOENT)) { try device.read(scene.place, of: scene.owner.pool) }
+        let order = SlotOrder(owner: scene.owner, session: SessionNumber(1))
+
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 63) == nil)
+        try device.write(order, place: scene.place, slot: 63)
+
+        #expect(try device.read(scene.place, of: scene.owner.pool) == Array(repeating: .empty, count: 63) + [.beat(scene.beat)])
+        #expect(try device.beat(scene.beat, place: scene.place, slot: 63) == order)
+    }
+
+    @Test("no beat goes below a mount point, into the repository of another pool, or over foreign data")
+    func sparesForeignData() throws {
+        let (scene, device) = (try Scene(), SlotDevice())
+        #expect(throws: SlotFault.wrongStorage) { try device.beat(scene.beat, place: scene.place, slot: 0) }
+        try scene.mark(owner: PoolID(high: 9, low: 9))
+        #expect(throws: SlotFault.wrongStorage) { try device.beat(scene.beat, place: scene.place, slot: 0) }
+        #expect(!FileManager.default.fileExists(atPath: scene.place.path))
+
+        try scene.mark(owner: scene.owner.pool)
+        let precious = String(repeating: "\0", count: SlotLayout.size - 1) + "!"
+        try scene.write(precious, to: ".ovm-leases")
+        for place in [scene.place, .device(path: scene.place.path, identity: "naa.1")] {
+            #expect(throws: SlotFault.foreignData) { try device.beat(scene.beat, place: place, slot: 0) }
+        }
+        #expect(try String(contentsOfFile: scene.place.path, encoding: .utf8) == precious)
+    }
+
+    @Test("an agent reaches the holder, and the next holder has the lease without an answer", .timeLimit(.minutes(1)))
+    func takesOver() async throws {
+        let (scene, host) = (try Scene(), RecordingHost())
+        let folder = HolderFolder(path: "\(scene.path)/holder")
+        let terms = LeaseTerms(since: .zero, leaseMilliseconds: 60_000, slots: nil)
+        let (first, second) = (HolderProcess.Inbox(), HolderProcess.Inbox())
+        let (ends, end) = AsyncStream.makeStream(of: Void.self)
+        Thread.detachNewThread {
+            for inbox in [first, second] {
+                do {
+                    try HolderProcess(host: host, slots: SlotDevice(), folder: folder, boot: scene.identity, inbox: inbox) { _ in }.run()
+                } catch { Issue.record(error) }
+            }
+            end.finish()
+        }
+        let link = HolderLink(folder: folder)
+        var statuses = link.statuses().makeAsyncIterator()
+        let stamp = try #require(await statuses.next()).stamp
+
+        let configuration = HolderConfiguration(
+            owner: scene.owner, asOf: LogIndex(1), session: SessionNumber(1), terms: terms, slot: nil, needsLease: true)
+        link.tell(HolderCommand(number: 1, .configure(configuration)))
+        link.tell(HolderCommand(number: 2, .answer(session: SessionNumber(1), terms: terms.digest, stamp: stamp)))
+        while try !#require(await statuses.next()).mayRun {}
+        first.stop()
+        var status = try #require(await statuses.next())
+        while status.command != 0 { status = try #require(await statuses.next()) }
+        second.stop()
+        for await _ in ends {}
+
+        #expect(status.mayRun)
+        #expect(!host.calls.withLock { $0.contains(.stopTimer(1)) })
+    }
+}

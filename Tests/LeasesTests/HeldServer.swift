@@ -1,0 +1,100 @@
+import Leases
+import PoolModel
+
+/// A holder on a small model of a server. Calls and beats end at once, unless a test says otherwise.
+struct HeldServer {
+    static let owner = SlotOwner(pool: PoolID(high: 1, low: 2), generation: .first, server: ServerID(3))
+    static let terms = LeaseTerms(since: LogIndex(5), leaseMilliseconds: 10_000, slots: .device(path: "/dev/slots", identity: "naa.1"))
+
+    var holder = LeaseHolder(boot: UniqueIdentifier(high: 7, low: 7))
+    var memory = HolderMemory()
+    var configuration = HolderConfiguration(
+        owner: owner, asOf: LogIndex(9), session: SessionNumber(1), terms: terms, slot: 0, needsLease: true,
+        unprotected: [UniqueIdentifier(high: 0, low: 2)])
+    /// Milliseconds since the boot.
+    var time: Int64 = 0
+    /// The pauses of each domain. The number of a domain is also its UUID.
+    var pauses: [UInt32: Int] = [1: 0, 2: 0]
+    var timers: [UInt32: Int64] = [:]
+    var isBarred = false
+    var writes = UnfinishedWrites.barrable
+    var hasStorage = false
+    var order: SlotOrder?
+    /// The next call that sets a timer stalls this long first.
+    var timerStall: Int64 = 0
+    var calls: [HostCall] = []
+    var beats: [Beat] = []
+    var status = HolderStatus(stamp: LeaseTime(.zero))
+    var hasExited = false
+
+    var now: LeaseTime { LeaseTime(MonotonicInstant(nanoseconds: time * 1_000_000)) }
+    var isReset: Bool { timers.values.contains { $0 <= time } }
+
+    /// A server whose master has just answered.
+    static func leased(hasStorage: Bool = false) -> HeldServer {
+        var server = HeldServer(hasStorage: hasStorage)
+        server.configure()
+        server.answer()
+        return server
+    }
+
+    mutating func configure() { tell(.configure(configuration)) }
+    mutating func tell(_ kind: HolderCommand.Kind) { give(.command(HolderCommand(number: status.command + 1, kind))) }
+
+    mutating func answer(stamp: LeaseTime? = nil) {
+        tell(.answer(session: configuration.session, terms: configuration.terms?.digest ?? 0, stamp: stamp ?? now))
+    }
+
+    mutating func restart() {
+        holder = LeaseHolder(boot: UniqueIdentifier(high: 7, low: 7), memory: HolderMemory(bytes: memory.bytes) ?? HolderMemory())
+        give(.tick)
+    }
+
+    mutating func elapse(_ milliseconds: Int64) {
+        let end = time + milliseconds
+        while time < end, !isReset {
+            time = min(end, time + max(1, holder.nextWake(at: now).wholeNanoseconds / 1_000_000))
+            give(.tick)
+        }
+    }
+
+    mutating func give(_ first: HolderInput) {
+        var inputs = [first]
+        while !inputs.isEmpty {
+            for effect in holder.step(inputs.removeFirst(), at: now) {
+                switch effect {
+                case .save(let saved): memory = saved
+                case .call(let call): inputs.append(.hostAnswered(perform(call)))
+                case .beat(let beat, _, _):
+                    if hasStorage, !isBarred { beats.append(beat) }
+                    inputs.append(.beatEnded(hasStorage && !isBarred ? .written(order: order) : .failed))
+                case .tell(let told): status = told
+                case .notice: break
+                case .exit: hasExited = true
+                }
+            }
+        }
+    }
+
+    private mutating func perform(_ call: HostCall) -> HostAnswer {
+        calls.append(call)
+        switch call {
+        case .setTimer(let timer, let seconds):
+            time += exchange(&timerStall, with: 0)
+            timers[timer] = time + Int64(seconds) * 1_000
+        case .stopTimer(let timer): timers[timer] = nil
+        case .listDomains:
+            return .domains(
+                pauses.sorted { $0.key < $1.key }.map {
+                    HeldDomain(domain: $0.key, uuid: UniqueIdentifier(high: 0, low: UInt64($0.key)), canRun: $0.value == 0)
+                })
+        case .pause(let domain): pauses[domain]? += 1
+        case .unpause(let domain): pauses[domain] = pauses[domain].map { max(0, $0 - 1) }
+        case .setBar(let isOn): isBarred = isOn
+        case .findUnfinishedWrites: return .writes(writes)
+        case .stopStorageJobs: break
+        case .reboot: return .failed
+        }
+        return .done
+    }
+}
