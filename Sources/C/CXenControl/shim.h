@@ -4,7 +4,8 @@
  */
 #pragma once
 
-#pragma clang module import SwiftGlibc
+/* Both modules see xentoollog.h. Its types must belong to one of them. */
+#pragma clang module import CXenLight
 
 #include <dlfcn.h>
 #include <stdbool.h>
