@@ -19,6 +19,7 @@ func module(_ name: String, layer: String = "Core", mayImport: [Target.Dependenc
 func tests(of name: String, exclude: [String] = []) -> Target {
     let modules = [
         "PoolModel", "RaftCore", "Placement", "MachineLifecycle", "PoolStateMachine", "VMConfigFile", "AgentCore", "PoolMessages",
+        "Leases",
     ]
     return .testTarget(
         name: "\(name)Tests", dependencies: modules.map { Target.Dependency(stringLiteral: $0) }, path: "\(name)Tests", exclude: exclude,
@@ -36,12 +37,13 @@ let package = Package(
         module("PoolStateMachine", mayImport: ["PoolModel", "Placement", "MachineLifecycle", deque]),
         module("VMConfigFile", mayImport: ["PoolModel"]),
         module("PoolMessages", layer: "Ports", mayImport: ["PoolModel"]),
-        module("AgentCore", mayImport: ["PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", deque]),
+        module("Leases", mayImport: ["PoolModel"]),
+        module("AgentCore", mayImport: ["Leases", "PoolModel", "RaftCore", "MachineLifecycle", "PoolStateMachine", deque]),
         .executableTarget(
             name: "CoreBenchmark", dependencies: ["Placement", "PoolModel", "PoolStateMachine"], path: "CoreBenchmark",
             swiftSettings: strict),
         tests(of: "PoolModel"), tests(of: "RaftCore"), tests(of: "Placement"), tests(of: "PoolStateMachine"),
-        tests(of: "VMConfigFile", exclude: ["Samples"]), tests(of: "AgentCore"),
+        tests(of: "VMConfigFile", exclude: ["Samples"]), tests(of: "AgentCore"), tests(of: "Leases"),
     ],
     swiftLanguageModes: [.v6]
 )

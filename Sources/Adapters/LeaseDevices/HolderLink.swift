@@ -1,10 +1,11 @@
+import AgentPorts
 import Glibc
 package import Leases
 import Synchronization
 import SystemBasics
 
 /// The agent's end of the socket to the holder. It connects again whenever the holder has restarted.
-package final class HolderLink: Sendable {
+package final class HolderLink: HolderPort {
     private struct State {
         var descriptor: Int32?
         var isClosed = false
