@@ -165,6 +165,60 @@ struct DisruptionTests {
         #expect(pool[2].status == RaftStatus(role: .follower, term: term, leader: server(1)))
     }
 
+    @Test("a punctual leader that falls silent is replaced within 210 ms")
+    func silentLeader() {
+        var pool = settled()
+        pool.elapse(10_100)
+
+        pool.cut(1)
+        pool.elapse(210)
+
+        #expect(pool[2].status.role == .leader)
+        #expect(pool.violations == [])
+    }
+
+    @Test("a leader that was late once keeps the normal timeout")
+    func lateLeader() {
+        var pool = settled()
+        pool.elapse(10_100)
+        let term = pool[1].term
+
+        for silence in [100, 160] as [Int64] {
+            pool.cut(1)
+            pool.elapse(silence)
+            pool.heal()
+            pool.elapse(1_000)
+        }
+
+        #expect(pool.leader == server(1) && pool[1].term == term)
+        #expect(pool[2].watch.deadline == nil)
+    }
+
+    @Test("a follower that has stalled itself does not give up a punctual leader early")
+    func stalledFollower() {
+        var pool = settled()
+        pool.elapse(10_100)
+
+        pool.now = pool[2].lastLeaderContact + .milliseconds(240)
+        pool.step(server(2), .timePassed)
+
+        #expect(pool[2].status.leader == server(1))
+    }
+
+    @Test("one follower that loses a punctual leader causes no election")
+    func oneFollowerLosesLeader() {
+        var pool = settled()
+        pool.elapse(10_100)
+        let term = pool[1].term
+
+        pool.cut(2)
+        pool.elapse(210)
+        pool.heal()
+        pool.elapse(100)
+
+        #expect(pool[2].status == RaftStatus(role: .follower, term: term, leader: server(1)))
+    }
+
     @Test("only the connection of the leader is a hint")
     func otherConnectionsAreNoHint() {
         var pool = settled()

@@ -134,7 +134,8 @@ package struct RaftSettings: Hashable, Sendable {
     /// Each failed election doubles the election timeouts, at most up to this factor. With 8, a pool elects a leader although each
     /// disk write takes a second.
     package var longestElectionFactor = 8
-    /// The time with a known leader after which the election timeouts are normal again.
+    /// The time with a known leader after which the election timeouts are normal again. It is also the time for which a leader must
+    /// be punctual before its followers react sooner to its silence.
     package var calmLeadership: Duration = .seconds(10)
     /// The time that the first follower waits after its leader's connection closed, before it asks for pre-votes. Each further follower
     /// waits one such step longer.

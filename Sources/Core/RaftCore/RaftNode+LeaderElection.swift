@@ -143,7 +143,7 @@ extension RaftNode {
 
     /// Forgets the leader. Reads that wait for the leader are refused, so that the owner can ask again.
     mutating func loseLeader() {
-        leader = nil
+        (leader, watch) = (nil, LeaderWatch())
         pace.leaderIsLost()
         refuseForwardedReads()
     }

@@ -53,6 +53,7 @@ package struct RaftNode: Sendable {
     var lostLeader: ServerID?
     var ballot = Ballot()
     var pace = ElectionPace()
+    var watch = LeaderWatch()
     var leading: Leadership
     var storage: StorageQueue
     var arrivingStateSnapshot: StateSnapshotAssembly?
@@ -327,6 +328,7 @@ extension RaftNode {
     mutating func timePassed() {
         if role == .leader { return leaderTimePassed() }
         if now >= electionDeadline, needsElectionTimer { return electionTimeoutPassed() }
+        if watch.hasLostLeader(at: now, settings), isNeededInElections, let leader { return leaderConnectionClosed(leader) }
         guard let deadline = preVoteDeadline, now >= deadline else { return }
         preVoteDeadline = nil
         if isElectable, leader == nil { startPreVote() }
@@ -337,7 +339,7 @@ extension RaftNode {
 
     var followerDeadline: MonotonicInstant? {
         guard needsElectionTimer else { return nil }
-        return min(electionDeadline, preVoteDeadline ?? electionDeadline)
+        return min(electionDeadline, preVoteDeadline ?? watch.deadline ?? electionDeadline)
     }
 
     /// Draws a new timeout each time. Otherwise two candidates could split the votes for ever (Raft §5.2; hazard L6). After failed
@@ -355,7 +357,7 @@ extension RaftNode {
     }
 
     /// Reacts when the connection that carried the leader's latest message closes without a GOODBYE. The leader's process has probably
-    /// died, and the kernel reports that long before a timeout.
+    /// died, and the kernel reports that long before a timeout. The silence of a punctual leader has the same effect (`LeaderWatch`).
     ///
     /// The node forgets the leader, but keeps the term and the election timer. The followers ask for pre-votes one after the other, by
     /// rank, so that they do not split the votes.
@@ -378,6 +380,7 @@ extension RaftNode {
             return false
         }
         if role != .follower || leader != sender { follow(sender, in: term) }
+        watch.heard(at: now, after: now - lastLeaderContact, settings)
         lastLeaderContact = now
         preVoteDeadline = nil
         lostLeader = nil
