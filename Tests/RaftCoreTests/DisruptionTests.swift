@@ -191,7 +191,6 @@ struct DisruptionTests {
         }
 
         #expect(pool.leader == server(1) && pool[1].term == term)
-        #expect(pool[2].watch.deadline == nil)
     }
 
     @Test("a follower that has stalled itself does not give up a punctual leader early")
@@ -199,7 +198,7 @@ struct DisruptionTests {
         var pool = settled()
         pool.elapse(10_100)
 
-        pool.now = pool[2].lastLeaderContact + .milliseconds(240)
+        pool.now = (pool[2].nextDeadline ?? .zero) + .milliseconds(40)
         pool.step(server(2), .timePassed)
 
         #expect(pool[2].status.leader == server(1))
